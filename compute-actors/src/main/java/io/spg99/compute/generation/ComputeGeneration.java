@@ -563,7 +563,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (!server.isCurrent(exit.pid())) {
             return;
         }
-        PostgresProcess process = server.exited();
+        PostgresProcess process = server.exited(exit.status());
         if (state == ENDING) {
             shutdown.onServerExited();
         } else if ((state == PREPARING || state == STARTING) && startup.canTryAnotherPort(process)) {

@@ -47,12 +47,16 @@ final class GenerationCleanup {
      * Ends a generation's processes, and moves its data directory to the {@link Trash}.
      *
      * @param saveShutdownState whether to save the state of a clean shutdown for the next generation
+     * @param mayHaveProcesses whether to search for processes, which reads two files for each process of the machine
      * @return true if PostgreSQL had shut down cleanly, or was never started
      */
-    boolean remove(GenerationSpec spec, boolean saveShutdownState) throws IOException {
+    boolean remove(GenerationSpec spec, boolean saveShutdownState, boolean mayHaveProcesses) throws IOException {
         Path pgdata = run.pgdata(spec);
         boolean clean = isShutDown(pgdata);
-        removeProcessesAndSockets(pgdata);
+        if (mayHaveProcesses) {
+            PostgresProcess.removeRemains(pgdata);
+        }
+        removeSockets(pgdata);
         inUse.remove(pgdata);
         logs.forget(spec);
         launcher.removeLimits(spec);
@@ -135,6 +139,10 @@ final class GenerationCleanup {
 
     private static void removeProcessesAndSockets(Path directory) throws IOException {
         PostgresProcess.removeRemains(directory);
+        removeSockets(directory);
+    }
+
+    private static void removeSockets(Path directory) throws IOException {
         Optional<Path> sockets = RunDirectory.externalSocketDirectory(directory);
         if (sockets.isPresent()) {
             FileTree.delete(sockets.get());

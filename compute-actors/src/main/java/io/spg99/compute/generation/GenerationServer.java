@@ -21,6 +21,9 @@ final class GenerationServer {
     /** Present once the data directory exists. */
     private Optional<ServerRoles> roles = Optional.empty();
 
+    /** See {@link #mayHaveLeftProcesses}. */
+    private boolean exitedLast;
+
     GenerationServer(GenerationContext context) {
         this.context = context;
     }
@@ -44,10 +47,19 @@ final class GenerationServer {
     }
 
     /** Forgets the current process, which has exited, and returns it. */
-    PostgresProcess exited() {
+    PostgresProcess exited(int status) {
         PostgresProcess exited = process.orElseThrow();
         process = Optional.empty();
+        exitedLast = status == 0 && address.isPresent();
         return exited;
+    }
+
+    /**
+     * A postmaster that has served exits with status 0 only after all its children, and removes its shared memory. That
+     * also holds for an immediate shutdown, of which the data directory shows nothing.
+     */
+    boolean mayHaveLeftProcesses() {
+        return !exitedLast;
     }
 
     void openRoles() {

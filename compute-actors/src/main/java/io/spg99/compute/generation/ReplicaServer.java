@@ -199,7 +199,7 @@ public final class ReplicaServer {
         try {
             wal.ifPresent(WalProvider.Following::stop);
         } finally {
-            node.cleanup().remove(spec, false);
+            node.cleanup().remove(spec, false, true);
         }
         if (snapshot.isPresent()) {
             snapshot.get().release();

@@ -294,10 +294,11 @@ final class Shutdown {
     private Callable<StepResult> removal(boolean saveShutdownState) {
         Optional<FinalCommit> connection = finalCommit;
         Optional<WalProvider.Following> stream = standby.stream();
+        boolean mayHaveProcesses = server.mayHaveLeftProcesses();
         return () -> {
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
-            return new StepResult.Removed(node.cleanup().remove(spec, saveShutdownState));
+            return new StepResult.Removed(node.cleanup().remove(spec, saveShutdownState, mayHaveProcesses));
         };
     }
 

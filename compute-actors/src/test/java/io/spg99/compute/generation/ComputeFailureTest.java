@@ -265,6 +265,26 @@ class ComputeFailureTest {
         }
     }
 
+    /** A frozen child keeps the postmaster from exiting by itself, so only a search finds that child. */
+    @Test
+    void givenServing_whenKilledWithOrWithoutAFrozenChild_thenNothingIsLeft() throws Exception {
+        for (boolean frozen : new boolean[] {false, true}) {
+            TestDatabase database = new TestDatabase(KIT);
+            TestDatabase.Run generation = database.start(2);
+            try (Connection client = database.connect(generation.configured().writer())) {
+                String child = ask(client, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+                if (frozen) {
+                    signal("STOP", child);
+                }
+
+                generation.actor.tell(GenerationCommand.Kill.INSTANCE);
+
+                assertFalse(generation.ended().orderly());
+                assertNothingLeft(database, 2);
+            }
+        }
+    }
+
     @Test
     void givenWalOfAnotherDatabase_whenStarting_thenItIsRefused() throws Exception {
         TestDatabase database = new TestDatabase(KIT);

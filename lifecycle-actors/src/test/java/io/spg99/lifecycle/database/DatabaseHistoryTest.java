@@ -1017,6 +1017,44 @@ class DatabaseHistoryTest {
                 world.expectPools(PoolsCommand.Refuse.class).answer().hint());
     }
 
+    /** Returns the request for the promises of the wake that follows the creation. */
+    private QuorumCommand.Prepare copyATemplate(World world) {
+        DatabaseSpec copy = Samples.spec(world.id).withFrom(Copy.ofTemplate(Samples.SOURCE));
+        world.database.tell(new Database.Create(copy, world.replies.getRef()));
+        seal();
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        assertEquals("stopped", world.accepted().state());
+        return world.expectQuorum(QuorumCommand.Prepare.class);
+    }
+
+    @Test
+    void givenACopyOfATemplate_whenItsStepsAreShort_thenTheCatalogGetsNoViewBetweenThemButEveryEvent() {
+        World world = new World(KIT, histories.services(0));
+        QuorumCommand.Prepare prepare = copyATemplate(world);
+
+        assertEquals(List.of(1L), world.catalog.sequences);
+        assertEquals(
+                List.of("creating", "stopped", "booting"),
+                world.catalog.changes.stream().map(DatabaseChange::to).toList());
+
+        world.prepared(prepare);
+        world.following(world.accepting(2));
+        world.configured(2);
+        world.expectState("ready");
+        world.catalog.awaitOperation(Kind.BRANCH, State.SUCCEEDED);
+    }
+
+    @Test
+    void givenACopyOfATemplate_whenItsWakeTakesLonger_thenTheCatalogGetsItsView() {
+        World world = new World(KIT, histories.services(0));
+        copyATemplate(world);
+
+        world.timePasses(Duration.ofMillis(200));
+
+        world.expectState("booting");
+        world.catalog.awaitOperation(Kind.BRANCH, State.SUCCEEDED);
+    }
+
     @Test
     void givenABranch_whenItsSealIsRefused_thenItIsDeleted() {
         World world = new World(KIT, histories.services(0));

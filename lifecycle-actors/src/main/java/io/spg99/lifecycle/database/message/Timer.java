@@ -28,7 +28,7 @@ public enum Timer {
     CHECK_PAGESERVER,
     RESPAWN_POOLS,
     RESPAWN_QUORUM,
-    /** The catalog must now be told of a wake, even if the wake is not over. */
+    /** The catalog must now be told of a wake or of a new copy, even if that work is not over. */
     TELL_WAKE,
     /** The WAL that is not in object storage yet is to be uploaded. */
     ARCHIVE,

@@ -7,12 +7,16 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
+import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.OperationReport;
 import java.time.Duration;
@@ -87,6 +91,9 @@ public final class CatalogProjection {
         stateChanges.note(before, after, events, reason, operation);
         if (isWakeByClient(before, after)) {
             actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
+        } else if (before instanceof Existing from && isSoonOutdated(from, events.getLast())) {
+            stateChanges.announce();
+            actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
         } else {
             publish(after);
         }
@@ -96,6 +103,22 @@ public final class CatalogProjection {
         return before.lifecycle() == Lifecycle.STOPPED
                 && after.lifecycle() == Lifecycle.BOOTING
                 && demand.wantedSince().isPresent();
+    }
+
+    /**
+     * Returns true if the next step will soon replace the view after this event. A sealed branch lacks only its timeline,
+     * and a template's copy then wakes at once. Its creator stores the view in its answer, and would wait for ours first.
+     */
+    private static boolean isSoonOutdated(Existing before, DatabaseEvent event) {
+        if (before.hasStarted() || before.timelines().replacedAt().isPresent()) {
+            return false;
+        }
+        Optional<Copy> from = before.spec().from();
+        if (event instanceof BaseMade) {
+            return from.isPresent();
+        }
+        return from.flatMap(Copy::template).isPresent()
+                && (event instanceof TimelineCreated || event instanceof GenerationStarting);
     }
 
     /** Sends the catalog the state changes that it has not received yet, and the current view. */

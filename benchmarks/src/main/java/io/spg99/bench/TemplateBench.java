@@ -17,8 +17,10 @@ import picocli.CommandLine.Option;
 /** Copies a database with the same statements on a platform and on a stock server. */
 @Command(
         name = "template",
-        description = "CREATE DATABASE ... TEMPLATE until the first row of the copy, beside a stock server.")
+        description = "CREATE DATABASE ... TEMPLATE until the copy's first row and its drop, beside a stock server.")
 final class TemplateBench extends Benchmark {
+
+    private static final String WRITE = "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = 1";
 
     @Option(
             names = "--sizes",
@@ -45,6 +47,14 @@ final class TemplateBench extends Benchmark {
 
         void execute(String database, String sql) throws SQLException {
             CommonSteps.executeAndClose(login.to(database), sql);
+        }
+    }
+
+    /** Both times begin with the statement that creates the copy. */
+    private record Times(Samples firstRow, Samples dropped) {
+
+        Times() {
+            this(new Samples(), new Samples());
         }
     }
 
@@ -91,38 +101,47 @@ final class TemplateBench extends Benchmark {
 
     /** @param unchanged whether all copies are of one state, as when a test tool copies its template for each test */
     private void compare(Server stock, Server platform, int accounts, boolean unchanged) throws SQLException {
-        Samples ofStock = new Samples();
-        Samples ofPlatform = new Samples();
+        Times ofStock = new Times();
+        Times ofPlatform = new Times();
         for (int round = 0; unchanged && round < warmUp; round++) {
-            copy(platform, accounts, true);
+            copy(platform, accounts, true, new Times());
         }
         for (int round = 0; round < rounds; round++) {
-            ofStock.add(copy(stock, accounts, unchanged));
-            ofPlatform.add(copy(platform, accounts, unchanged));
+            copy(stock, accounts, unchanged, ofStock);
+            copy(platform, accounts, unchanged, ofPlatform);
         }
+        print(unchanged ? "unchanged template" : "just after a commit", ofStock.firstRow(), ofPlatform.firstRow());
+        if (unchanged) {
+            print("with a write and drop", ofStock.dropped(), ofPlatform.dropped());
+        }
+    }
+
+    private static void print(String row, Samples ofStock, Samples ofPlatform) {
         System.out.printf(
                 "  %-22s stock %6.0f ms, SPG99 %6.0f ms, ratio %5.2f%n",
-                unchanged ? "unchanged template" : "just after a commit",
+                row,
                 ofStock.medianMillis(),
                 ofPlatform.medianMillis(),
                 ofPlatform.medianMillis() / ofStock.medianMillis());
     }
 
-    private static Duration copy(Server server, int accounts, boolean unchanged) throws SQLException {
+    private static void copy(Server server, int accounts, boolean unchanged, Times times) throws SQLException {
         if (!unchanged) {
-            server.execute("source", "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = 1");
+            server.execute("source", WRITE);
         }
         try (Connection admin = server.login().to("postgres");
                 Statement statement = admin.createStatement()) {
             long begin = System.nanoTime();
             statement.execute("CREATE DATABASE copy TEMPLATE source");
-            Duration taken;
             try (Connection copy = server.login().to("copy")) {
                 PgBenchTables.readAccount(copy, accounts);
-                taken = Duration.ofNanos(System.nanoTime() - begin);
+                times.firstRow().add(Duration.ofNanos(System.nanoTime() - begin));
+                try (Statement write = copy.createStatement()) {
+                    write.execute(WRITE);
+                }
             }
             statement.execute("DROP DATABASE copy");
-            return taken;
+            times.dropped().add(Duration.ofNanos(System.nanoTime() - begin));
         }
     }
 }

@@ -195,6 +195,7 @@ enum SmallestForm {
             all commits and sums were correct"""),
     TEMPLATE(Subject.COPIES, "template --sizes 1MB --rounds 1 --warm-up 0", """
             unchanged template stock # ms, SPG99 # ms, ratio #
+            with a write and drop stock # ms, SPG99 # ms, ratio #
             just after a commit stock # ms, SPG99 # ms, ratio #"""),
     EACH(Subject.COPIES, "each --databases 2 --wakes 1 --pause 0", """
             query of 2 databases: # s, the command's memory # MB, at most # awake

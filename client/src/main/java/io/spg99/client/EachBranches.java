@@ -10,6 +10,9 @@ import java.util.function.BiFunction;
 /** Gives each rehearsal a temporary branch of its database, and removes that afterwards. */
 final class EachBranches {
 
+    /** A migration that fails everywhere would otherwise double the tenant's databases for a day. */
+    static final int MOST_KEPT = 10;
+
     /** A branch counts against the plan until its deletion is complete. */
     private static final Duration DELETION_TIME = Duration.ofSeconds(10);
 
@@ -21,6 +24,9 @@ final class EachBranches {
 
     /** The branches that rehearsals are using now. */
     private int inUse;
+
+    /** The failed rehearsals whose branches {@code --keep-failed} has asked for. */
+    private int askedToKeep;
 
     /** The {@link System#nanoTime} until which a branch that was in use may take room. */
     private long freedAt = System.nanoTime();
@@ -44,10 +50,22 @@ final class EachBranches {
         TemporaryBranch branch = made.branch();
         try {
             EachResult result = work.apply(branch.name(), made.fields());
-            return result.status() == Status.FAILED && call.has("--keep-failed") ? keep(branch, result) : result;
+            boolean keeps = result.status() == Status.FAILED && call.has("--keep-failed") && askToKeep();
+            return keeps ? keep(branch, result) : result;
         } finally {
             branch.discard();
             count(-1);
+        }
+    }
+
+    private synchronized boolean askToKeep() {
+        return ++askedToKeep <= MOST_KEPT;
+    }
+
+    synchronized void sayIfSomeWereNotKept() {
+        if (askedToKeep > MOST_KEPT) {
+            call.say("--keep-failed has kept only the branches of the first %d failed rehearsals.".formatted(MOST_KEPT)
+                    + " To keep another one, rehearse that database by its name.");
         }
     }
 

@@ -36,7 +36,9 @@ final class EachCommand {
                 .option("--upgrade-to VERSION", "Upgrade the databases to this major version of PostgreSQL.")
                 .option("--rehearse", "First run on a branch of each database, and change none if one fails.")
                 .option("--rehearse-only", "End after the rehearsal.")
-                .option("--keep-failed", "Keep the branch of a failed rehearsal for a day.")
+                .option(
+                        "--keep-failed",
+                        "Keep the branches of the first " + EachBranches.MOST_KEPT + " failed rehearsals for a day.")
                 .option("--canary N", "Begin with this many databases, one at a time.")
                 .option("--check COMMAND", "A shell command that must succeed after each canary.")
                 .option("--parallel N", "How many databases run at a time (default: " + DEFAULT_PARALLEL + ").")

@@ -167,6 +167,7 @@ final class EachRollout {
         } finally {
             stage.results().forEach(result -> rehearsals.put(result.database().id(), result));
             EachReport.printRehearsals(call, rehearsalsOf(databases));
+            branches.sayIfSomeWereNotKept();
         }
         List<EachResult> all = rehearsalsOf(databases);
         if (neverConnected(stage)) {

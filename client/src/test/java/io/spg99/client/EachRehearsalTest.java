@@ -151,6 +151,18 @@ class EachRehearsalTest extends EachFixture {
             assertEquals("24h", branch.text("expires_at"));
             expect(1, outcome, "'spg99 psql shop/" + branch.text("name") + "' opens its branch until");
         }
+        assertFalse(outcome.err().contains("has kept only"), outcome::toString);
+    }
+
+    @Test
+    void aMigrationThatFailsEverywhereKeepsOnlyTenBranches_andSaysSo() {
+        List.of("e", "f", "g", "h", "i", "j", "k", "l").forEach(shop::add);
+
+        Outcome outcome = shop.each("shop/* --rehearse --keep-failed", "false");
+
+        expect(1, outcome, "Rehearsals: 12 failed.", "has kept only the branches of the first 10 failed rehearsals");
+        assertEquals(12 + 10, shop.databases.size());
+        assertEquals(2, shop.requests("DELETE .*_rehearsal_.*").size());
     }
 
     @Test

@@ -79,7 +79,7 @@ class EachRehearsalTest extends EachFixture {
         shop.environment.put("OTHER_KEY", "spg99_" + "k".repeat(43));
         shop.environment.put("PGSERVICE", "production");
         shop.environment.put("PGHOSTADDR", "127.0.0.9");
-        shop.environment.put("PGSSLMODE", "verify-full");
+        shop.environment.put("PGSSLMODE", "disable");
 
         expect(
                 0,
@@ -101,7 +101,7 @@ class EachRehearsalTest extends EachFixture {
                         "PGUSER=tnt_a",
                         "PGPASSWORD=" + FakeCustomers.BRANCH_PASSWORD,
                         "PGDATABASE=" + branch,
-                        "PGSSLMODE=verify-full",
+                        "PGSSLMODE=require",
                         "SPG99_DATABASE=shop/" + branch,
                         "SPG99_REHEARSAL_OF=shop/a")));
         assertFalse(read("env.branch").contains(FakeCustomers.PASSWORD));
@@ -109,6 +109,31 @@ class EachRehearsalTest extends EachFixture {
         for (String text : List.of("spg99_test", "spg99_k", "PGSERVICE", "PGHOSTADDR")) {
             assertFalse((read("env") + read("env.branch")).contains(text), text);
         }
+    }
+
+    /** Returns PGSSLMODE, and each URL of a run from its sslmode on. */
+    private List<String> tlsOfARun() throws IOException {
+        String script = "printf '%s\\n' $PGSSLMODE \"$DATABASE_URL\" \"$OTHER\" \"$JDBC_DATABASE_URL\" >tls";
+        expect(0, shop.each("shop/a --env OTHER", script));
+        return shop.lines("tls").stream()
+                .map(line -> line.replaceFirst(".*[?&]sslmode=", ""))
+                .toList();
+    }
+
+    @Test
+    void theUrlsVerifyTheGatewayAsTheCallersVariablesDo() throws IOException {
+        shop.environment.put("PGSSLMODE", "verify-ca");
+        assertEquals(List.of("verify-ca", "verify-ca", "verify-ca", "verify-ca"), tlsOfARun());
+
+        shop.environment.put("PGSSLMODE", "verify-full");
+        shop.environment.put("PGSSLROOTCERT", "/our certs/a&b.pem");
+        String withFile = "verify-full&sslrootcert=/our%20certs/a%26b.pem";
+        assertEquals(List.of("verify-full", withFile, withFile, withFile), tlsOfARun());
+
+        shop.environment.remove("PGSSLMODE");
+        shop.environment.put("PGSSLROOTCERT", "system");
+        String withJavasRoots = "verify-full&sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory";
+        assertEquals(List.of("verify-full", "verify-full", "verify-full", withJavasRoots), tlsOfARun());
     }
 
     @Test

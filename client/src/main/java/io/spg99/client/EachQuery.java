@@ -59,7 +59,8 @@ final class EachQuery {
         long missing =
                 databases.size() - results.stream().filter(EachResult::isDone).count();
         if (missing > 0) {
-            throw Failure.failed(
+            throw EachResult.failure(
+                    results,
                     "the result lacks rows of %d of %s".formatted(missing, Plural.of(databases.size(), "database")));
         }
     }

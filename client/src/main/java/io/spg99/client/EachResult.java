@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.client.EachSelection.Selected;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -9,6 +10,9 @@ import java.util.Locale;
  * @param details the further fields of its line in the state file and of its JSON output
  */
 record EachResult(Selected database, Status status, Json details) {
+
+    /** Marks a failure that the API key has caused. */
+    private static final String NOT_ALLOWED = "not_allowed";
 
     enum Status {
         SUCCEEDED("succeeded"),
@@ -38,6 +42,22 @@ record EachResult(Selected database, Status status, Json details) {
 
     static EachResult failed(Selected database, String error) {
         return of(database, Status.FAILED).with("error", Cells.message(error));
+    }
+
+    /** Returns the failure of the whole command. Its exit code blames the API key if nothing else has failed this time. */
+    static Failure failure(List<EachResult> results, String message) {
+        List<EachResult> failed = results.stream()
+                .filter(result -> result.hasFailed() && !result.details.isTrue(EachReport.EARLIER))
+                .toList();
+        return !failed.isEmpty() && failed.stream().allMatch(result -> result.details.isTrue(NOT_ALLOWED))
+                ? Failure.notAllowed(message)
+                : Failure.failed(message);
+    }
+
+    /** Returns a copy that has failed for this cause. */
+    EachResult failedBy(Failure cause) {
+        EachResult failed = ended(Status.FAILED, String.valueOf(cause.getMessage()));
+        return cause.exitCode() == Failure.NOT_ALLOWED ? failed.with(NOT_ALLOWED, true) : failed;
     }
 
     /** Returns a copy with this field. */

@@ -116,7 +116,7 @@ final class EachRollout {
     }
 
     /** Returns why the command has ended early, unless the results of the originals say that. */
-    private Optional<String> runAll(List<Selected> first, Optional<EachBranches> branches, EachState state) {
+    private Optional<Failure> runAll(List<Selected> first, Optional<EachBranches> branches, EachState state) {
         List<Selected> pending = first;
         try {
             for (int listing = 1; !pending.isEmpty(); listing++) {
@@ -136,8 +136,10 @@ final class EachRollout {
                 }
             }
             return Optional.empty();
-        } catch (Failure | TransferFailure e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+        } catch (Failure e) {
+            return Optional.of(e);
+        } catch (TransferFailure e) {
+            return Optional.of(Failure.failed(String.valueOf(e.getMessage())));
         }
     }
 
@@ -177,8 +179,10 @@ final class EachRollout {
         }
         if (!all.stream().allMatch(EachResult::isDone)) {
             long failed = all.stream().filter(EachResult::hasFailed).count();
-            throw Failure.failed("the rehearsal has failed for %d of %s, so none of them was changed"
-                    .formatted(failed, Plural.of(all.size(), "database")));
+            throw EachResult.failure(
+                    all,
+                    "the rehearsal has failed for %d of %s, so none of them was changed"
+                            .formatted(failed, Plural.of(all.size(), "database")));
         }
     }
 
@@ -283,7 +287,7 @@ final class EachRollout {
     }
 
     /** @throws Failure unless every database has succeeded */
-    private void report(Optional<String> problem) {
+    private void report(Optional<Failure> problem) {
         List<EachResult> all = List.copyOf(results.values());
         EachReport.print(call, all, rehearsals);
         launcher.logs().ifPresent(logs -> call.say("The output of each run is in %s.".formatted(logs)));
@@ -296,7 +300,7 @@ final class EachRollout {
             return;
         }
         if (problem.isPresent()) {
-            throw Failure.failed(problem.get());
+            throw problem.get();
         }
         long open = all.stream()
                 .filter(result -> !result.isDone())
@@ -304,8 +308,8 @@ final class EachRollout {
                         || !rehearsals.containsKey(result.database().id()))
                 .count();
         if (open > 0) {
-            throw Failure.failed(
-                    "%d of %s did not succeed; %s".formatted(open, Plural.of(all.size(), "database"), next));
+            throw EachResult.failure(
+                    all, "%d of %s did not succeed; %s".formatted(open, Plural.of(all.size(), "database"), next));
         }
     }
 }

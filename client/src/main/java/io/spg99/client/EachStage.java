@@ -79,10 +79,9 @@ final class EachStage implements AutoCloseable {
         try {
             add(work.apply(database), false);
         } catch (Failure e) {
+            EachResult notRun = EachResult.of(database, Status.NOT_RUN);
             add(
-                    call.isInterrupted()
-                            ? EachResult.of(database, Status.NOT_RUN)
-                            : EachResult.failed(database, String.valueOf(e.getMessage())),
+                    call.isInterrupted() ? notRun : notRun.failedBy(e),
                     e.isTemporary() || e.exitCode() == Failure.NOT_ALLOWED);
         } catch (RuntimeException e) {
             breakWith(e);

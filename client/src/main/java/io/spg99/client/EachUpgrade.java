@@ -101,8 +101,10 @@ final class EachUpgrade implements EachTask {
 
     /** The upgrade goes on in the server if its answer is lost, or if the wait for it ends. */
     private EachResult upgrade(DatabaseName name, EachResult begun) {
+        boolean isAccepted = false;
         try {
             Json accepted = call.api().post(name.path() + "/upgrade", request().with("check", false));
+            isAccepted = true;
             Optional<Json> ended = OperationCommands.awaitEnd(call, "the upgrade", accepted);
             if (ended.isEmpty()) {
                 return begun.ended(Status.UNKNOWN, "the upgrade has no record: 'spg99 db show' shows the version");
@@ -123,6 +125,9 @@ final class EachUpgrade implements EachTask {
                             EachReport.command(call, "db restore %s --at " + upgrade.text("restore_point"), name))
                     .ended(Status.SUCCEEDED, "");
         } catch (Failure e) {
+            if (!isAccepted && e.exitCode() == Failure.NOT_ALLOWED) {
+                return begun.failedBy(e);
+            }
             boolean mayRun = e.isTemporary() || e.exitCode() != Failure.FAILED;
             return begun.ended(mayRun ? Status.UNKNOWN : Status.FAILED, String.valueOf(e.getMessage()));
         }

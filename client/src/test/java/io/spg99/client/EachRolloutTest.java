@@ -143,6 +143,31 @@ class EachRolloutTest extends EachFixture {
     }
 
     @Test
+    void aKeyThatLacksAPermissionGivesItsOwnExitCode_unlessARunHasFailedToo() throws IOException {
+        Api.Answer forbidden = FakePlatform.error(403, "Forbidden", "this API key lacks can_create_db");
+        expect(1, shop.each("shop/d --state v.jsonl", "false"));
+        shop.intercept = request -> Optional.of(forbidden).filter(any -> request.endsWith("/credentials"));
+
+        expect(Failure.NOT_ALLOWED, shop.each("shop/* --parallel 1 --state v.jsonl", "false"), "lacks can_create_db");
+        expect(Failure.NOT_ALLOWED, shop.each("shop/* --rehearse", "false"), "the rehearsal has failed");
+        expect(Failure.NOT_ALLOWED, shop.run("each", "shop/*", "--sql", "SELECT 1"), "lacks rows");
+        assertEquals("d", shop.runs());
+
+        shop.intercept = request -> Optional.of(forbidden).filter(any -> request.equals("GET /a/credentials"));
+        expect(1, shop.each("shop/* --parallel 1 --max-failures 2", "false"), "2 failed");
+    }
+
+    @Test
+    void anUpgradeThatTheKeyMayCheckButNotBeginHasFailed() {
+        Api.Answer forbidden = FakePlatform.error(403, "Forbidden", "this API key lacks can_scale");
+        AtomicInteger requests = new AtomicInteger();
+        shop.intercept = request ->
+                Optional.of(forbidden).filter(any -> request.endsWith("/upgrade") && requests.incrementAndGet() > 1);
+
+        expect(Failure.NOT_ALLOWED, shop.run("each", "shop/a", "--upgrade-to", "18", "-y"), "Databases: 1 failed.");
+    }
+
+    @Test
     void theAnswer404OfAProxyIsAnOutageAndNoDeletion() throws IOException {
         write("list.txt", "shop/a\nshop/b\n");
         shop.intercept = request ->

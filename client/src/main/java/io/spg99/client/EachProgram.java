@@ -32,7 +32,7 @@ final class EachProgram implements EachTask {
 
     @Override
     public Json identity() {
-        return Json.list(shownWords().stream().map(Json::of).toList());
+        return Json.list(call.program().stream().map(Json::of).toList());
     }
 
     /** Leaves out what looks like a password, also as the word after an option. */

@@ -12,15 +12,20 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The file of {@code spg99 each --state}. Its first JSON line has the command. Each run adds a line with the status
- * {@code unknown} before it begins, and one with its outcome afterwards. The last line of a database's ID counts.
+ * The file of {@code spg99 each --state}. Its first JSON line has the program, and a salted digest of the whole command,
+ * because any argument can be a password. Each run adds a line with the status {@code unknown} before it begins, and one
+ * with its outcome afterwards. The last line of a database's ID counts.
  */
 final class EachState implements Closeable {
 
@@ -47,14 +52,31 @@ final class EachState implements Closeable {
         this.name = name;
         this.command = command;
         this.file = file;
-        this.prefix =
-                Json.object().with(FORMAT, VERSION).with("command", command).line() + "\n";
+        this.prefix = firstLine(command).line() + "\n";
+    }
+
+    private static Json firstLine(Json command) {
+        String salt = UUID.randomUUID().toString();
+        return Json.object()
+                .with(FORMAT, VERSION)
+                .with("program", command.items().getFirst())
+                .with("salt", salt)
+                .with("digest", digest(salt, command));
+    }
+
+    private static String digest(String salt, Json command) {
+        byte[] salted = (salt + command.line()).getBytes(StandardCharsets.UTF_8);
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(salted));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
     }
 
     /**
      * Locks and reads the file, if the call names one. A dry run creates none.
      *
-     * @param command must have no password
+     * @param command its words, of which only the first is stored
      * @throws Failure if the file is in use, belongs to another command, or is something else
      */
     static EachState open(Call call, Json command) throws IOException {
@@ -129,9 +151,9 @@ final class EachState implements Closeable {
             if (line.number(FORMAT) != VERSION) {
                 throw foreign();
             }
-            if (!line.get("command").equals(command)) {
-                throw Failure.failed("%s belongs to another command (%s): name a new file"
-                        .formatted(name, line.get("command").text().replace(", ", " ")));
+            if (!line.text("digest").equals(digest(line.text("salt"), command))) {
+                throw Failure.failed(
+                        "%s belongs to another command (%s …): name a new file".formatted(name, line.text("program")));
             }
         } else if (line.has("id") && status(line).isPresent()) {
             earlier.put(line.text("id"), text);

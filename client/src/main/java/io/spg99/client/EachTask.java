@@ -9,7 +9,7 @@ interface EachTask {
     /** Marks a rehearsal whose program has not connected to its branch. */
     String NEVER_CONNECTED = "never_connected";
 
-    /** Returns the words by which the state file knows the command. They have no password. */
+    /** Returns the words by which the state file knows the command. Only the first is sure to have no password. */
     Json identity();
 
     /** @param databases such as "50 databases on https://…" */

@@ -3,6 +3,7 @@ package io.spg99.client;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -16,6 +17,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The state file of {@code spg99 each}, and how a command continues after its end by a failure or a signal. */
 class EachStateTest extends EachFixture {
@@ -35,15 +37,10 @@ class EachStateTest extends EachFixture {
     }
 
     @Test
-    void theFileHasTheCommand_andALineBeforeAndAfterEachRun() throws IOException {
+    void theFileHasTheProgram_andALineBeforeAndAfterEachRun() throws IOException {
         expect(1, shop.each(ONE_BY_ONE, "tail -n 1 v.jsonl >during-$DB; [ $DB = a ]"));
 
-        assertEquals(
-                "sh",
-                Json.parse(shop.lines("v.jsonl").getFirst())
-                        .items("command")
-                        .getFirst()
-                        .text());
+        assertEquals("sh", Json.parse(shop.lines("v.jsonl").getFirst()).text("program"));
         assertEquals(List.of("id-a unknown", "id-a succeeded", "id-b unknown", "id-b failed"), statuses());
         assertEquals(shop.lines("v.jsonl").subList(3, 4), shop.lines("during-b"));
         assertEquals(FakeCustomers.NOW, Json.parse(read("during-b")).text("started_at"));
@@ -120,6 +117,22 @@ class EachStateTest extends EachFixture {
 
         assertEquals("DROP TABLE old", read("v42.sql"));
         assertEquals("a", shop.runs());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-W secret", "-psecret", "--password=secret", "-password=secret", "db://host?pwd=secret"})
+    void noArgumentReachesTheFile_butEachOneTellsCommandsApart(String arguments) throws IOException {
+        String command = "each shop/a --yes --state v.jsonl -- true " + arguments;
+
+        expect(0, shop.run(command.split(" ", -1)));
+        expect(0, shop.run(command.split(" ", -1)), "(1 earlier)");
+        expect(1, shop.run(command.replace("secret", "other").split(" ", -1)), "another command (true ");
+        expect(0, shop.run(command.replace("v.jsonl", "w.jsonl").split(" ", -1)));
+
+        assertFalse(read("v.jsonl").contains("secret"), read("v.jsonl"));
+        assertNotEquals(
+                Json.parse(shop.lines("v.jsonl").getFirst()).text("digest"),
+                Json.parse(shop.lines("w.jsonl").getFirst()).text("digest"));
     }
 
     @Test

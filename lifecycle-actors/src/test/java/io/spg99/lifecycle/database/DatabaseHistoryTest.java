@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.storage.agent.BuildEffect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -144,12 +145,16 @@ class DatabaseHistoryTest {
     }
 
     private SealRequest seal() {
+        return seal(List.of());
+    }
+
+    private SealRequest seal(List<BuildEffect> effects) {
         FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> call = histories.nextSeal();
         TimelineBase base = Samples.RESTORED.timeline();
         TimelineBase made = new TimelineBase(
                 call.request().timeline(), base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal());
-        call.answer()
-                .complete(new HistoryAnswer.SealMade(new Sealed("image", made, END, Optional.empty(), List.of(), 10)));
+        Sealed sealed = new Sealed("image", made, END, Optional.empty(), List.of(), 10, Optional.empty(), List.of(), effects);
+        call.answer().complete(new HistoryAnswer.SealMade(sealed));
         return call.request();
     }
 
@@ -1053,6 +1058,20 @@ class DatabaseHistoryTest {
 
         world.expectState("booting");
         world.catalog.awaitOperation(Kind.BRANCH, State.SUCCEEDED);
+    }
+
+    @Test
+    void givenABranch_whenItsSealFindsALoss_thenTheCatalogHearsOfItBeforeTheNextStep() {
+        World world = new World(KIT, histories.services(0));
+        DatabaseSpec branch = Samples.spec(world.id).withFrom(new Copy(Samples.SOURCE, false));
+        world.database.tell(new Database.Create(branch, world.replies.getRef()));
+
+        seal(List.of(new BuildEffect("extension", "old", "It stays.")));
+
+        Awaitility.await().until(() -> !world.catalog
+                .awaitOperation(Kind.BRANCH, State.RUNNING)
+                .losses()
+                .isEmpty());
     }
 
     @Test

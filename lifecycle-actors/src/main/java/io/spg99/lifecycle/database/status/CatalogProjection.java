@@ -109,13 +109,15 @@ public final class CatalogProjection {
      * Returns true if the next step will soon replace the view after this event. A sealed branch lacks only its timeline,
      * and a template's copy then wakes at once. Its creator stores the view in its answer, and would wait for ours first.
      */
-    private static boolean isSoonOutdated(Existing before, DatabaseEvent event) {
+    private boolean isSoonOutdated(Existing before, DatabaseEvent event) {
         if (before.hasStarted() || before.timelines().replacedAt().isPresent()) {
             return false;
         }
         Optional<Copy> from = before.spec().from();
         if (event instanceof BaseMade) {
-            return from.isPresent();
+            // Only the catalog keeps the losses that the seal has found.
+            return from.isPresent()
+                    && operations.ofTimeline().stream().allMatch(operation -> operation.losses().isEmpty());
         }
         return from.flatMap(Copy::template).isPresent()
                 && (event instanceof TimelineCreated || event instanceof GenerationStarting);

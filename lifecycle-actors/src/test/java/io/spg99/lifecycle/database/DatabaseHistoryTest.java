@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.storage.agent.BuildEffect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -42,6 +41,7 @@ import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.AmbiguousTime;
 import io.spg99.storage.history.HistoryAnswer;
@@ -153,7 +153,8 @@ class DatabaseHistoryTest {
         TimelineBase base = Samples.RESTORED.timeline();
         TimelineBase made = new TimelineBase(
                 call.request().timeline(), base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal());
-        Sealed sealed = new Sealed("image", made, END, Optional.empty(), List.of(), 10, Optional.empty(), List.of(), effects);
+        Sealed sealed =
+                new Sealed("image", made, END, Optional.empty(), List.of(), 10, Optional.empty(), List.of(), effects);
         call.answer().complete(new HistoryAnswer.SealMade(sealed));
         return call.request();
     }
@@ -1033,13 +1034,13 @@ class DatabaseHistoryTest {
     }
 
     @Test
-    void givenACopyOfATemplate_whenItsStepsAreShort_thenTheCatalogGetsNoViewBetweenThemButEveryEvent() {
+    void givenACopyOfATemplate_whenItsStepsAreShort_thenTheCatalogGetsNoViewBetweenThem() {
         World world = new World(KIT, histories.services(0));
         QuorumCommand.Prepare prepare = copyATemplate(world);
 
         assertEquals(List.of(1L), world.catalog.sequences);
         assertEquals(
-                List.of("creating", "stopped", "booting"),
+                List.of("creating", "stopped"),
                 world.catalog.changes.stream().map(DatabaseChange::to).toList());
 
         world.prepared(prepare);
@@ -1068,10 +1069,11 @@ class DatabaseHistoryTest {
 
         seal(List.of(new BuildEffect("extension", "old", "It stays.")));
 
-        Awaitility.await().until(() -> !world.catalog
-                .awaitOperation(Kind.BRANCH, State.RUNNING)
-                .losses()
-                .isEmpty());
+        Awaitility.await()
+                .until(() -> !world.catalog
+                        .awaitOperation(Kind.BRANCH, State.RUNNING)
+                        .losses()
+                        .isEmpty());
     }
 
     @Test

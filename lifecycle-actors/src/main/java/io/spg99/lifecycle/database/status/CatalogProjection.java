@@ -92,7 +92,10 @@ public final class CatalogProjection {
         if (isWakeByClient(before, after)) {
             actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
         } else if (before instanceof Existing from && isSoonOutdated(from, events.getLast())) {
-            stateChanges.announce();
+            // After a crash, only a row in that state would make an actor announce the end of the start.
+            if (after.lifecycle() != Lifecycle.BOOTING) {
+                stateChanges.announce();
+            }
             actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
         } else {
             publish(after);
@@ -117,7 +120,8 @@ public final class CatalogProjection {
         if (event instanceof BaseMade) {
             // Only the catalog keeps the losses that the seal has found.
             return from.isPresent()
-                    && operations.ofTimeline().stream().allMatch(operation -> operation.losses().isEmpty());
+                    && operations.ofTimeline().stream()
+                            .allMatch(operation -> operation.losses().isEmpty());
         }
         return from.flatMap(Copy::template).isPresent()
                 && (event instanceof TimelineCreated || event instanceof GenerationStarting);

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a Database actor does when its node, or every node, lacks memory. */
 class CapacityTest {
@@ -184,8 +186,9 @@ class CapacityTest {
                 world.expectWritten(DatabaseEvent.StoppingStarted.class).cause());
     }
 
-    @Test
-    void givenARequestToSleepIfUnused_thenTheWriterStopsOnlyWhenThePoolsReportIt() {
+    @ParameterizedTest
+    @CsvSource({"3, true", "60, false"})
+    void givenARequestToSleepIfUnused_thenTheWriterStopsOnlyWhenThePoolsReportIt(int seconds, boolean early) {
         world.wake(2);
         world.timePasses(Duration.ofSeconds(15));
 
@@ -193,6 +196,7 @@ class CapacityTest {
         world.accepted();
         world.expectPools(PoolsCommand.ReportIfUnused.class);
         world.generation.expectNoMessage(Duration.ZERO);
+        world.timePasses(Duration.ofSeconds(seconds));
         world.say(new PoolsEvent.Idle(2));
         world.generation.expectMessage(GenerationCommand.Maintain.INSTANCE);
         world.say(new GenerationEvent.Maintained(2));
@@ -201,8 +205,10 @@ class CapacityTest {
         world.expectState("stopped");
 
         world.awaitIdle();
-        assertTrue(world.catalog.changes.stream()
-                .anyMatch(change -> change.reason().endsWith("an early sleep was requested")));
+        assertEquals(
+                early,
+                world.catalog.changes.stream()
+                        .anyMatch(change -> change.reason().endsWith("an early sleep was requested")));
     }
 
     @Test

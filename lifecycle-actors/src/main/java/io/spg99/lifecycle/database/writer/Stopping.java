@@ -46,6 +46,9 @@ public final class Stopping {
      */
     private static final Duration MAX_CROSSING = Duration.ofSeconds(1);
 
+    /** The pools answer a request for an early sleep within this time, or not at all. */
+    private static final Duration EARLY_REPORT = Duration.ofSeconds(10);
+
     /** The freeze before a sleep must outlast one write to the journal. A client that prevents the sleep waits so long. */
     private static final Duration SLEEP_FREEZE = Duration.ofSeconds(3);
 
@@ -71,8 +74,10 @@ public final class Stopping {
     /** The pools have not yet answered the freeze that precedes a sleep. */
     private boolean freezingForSleep;
 
-    /** The last generation that was asked to sleep early; 0 if none was. */
+    /** The generation that was asked to sleep early; 0 if none was, or if a client has kept it awake. */
     private int askedToSleep;
+
+    private Instant askedAt = Instant.EPOCH;
 
     public Stopping(
             DatabaseContext actor,
@@ -142,12 +147,16 @@ public final class Stopping {
     public Step.Go onSleepIfUnused(Existing database, ActorRef<DatabaseReply> replyTo) {
         Step.Go ask = Step.act(() -> {
             askedToSleep = database.generation();
+            askedAt = actor.now();
             pools.tell(PoolsCommand.ReportIfUnused.INSTANCE);
         });
         return status.acceptAfter(ask, replyTo);
     }
 
     public Step.Go onIdle(Existing database, Idle idle) {
+        if (actor.now().isAfter(askedAt.plus(EARLY_REPORT))) {
+            askedToSleep = 0;
+        }
         if (demand.hasJobs()) {
             demand.markOnlyJobs();
         }

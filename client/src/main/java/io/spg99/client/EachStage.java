@@ -28,6 +28,9 @@ final class EachStage implements AutoCloseable {
     private int failures;
     private int platformFailures;
 
+    /** The {@link System#nanoTime} of the last result. */
+    private long lastEnd;
+
     /** What has ended the stage without being the failure of one database. */
     private Optional<RuntimeException> broken = Optional.empty();
 
@@ -39,18 +42,22 @@ final class EachStage implements AutoCloseable {
     }
 
     private synchronized String state(Duration elapsed) {
-        return state(results.size(), failures, total, elapsed);
+        return state(results.size(), failures, total, elapsed, Duration.ofNanos(System.nanoTime() - lastEnd));
     }
 
-    static String state(int done, int failed, int total, Duration elapsed) {
+    /** The estimate comes from the time until the last result, and counts down from then on. */
+    static String state(int done, int failed, int total, Duration elapsed, Duration sinceLast) {
         String counts = String.format(Locale.ROOT, "%,d of %,d", done, total)
                 + (failed == 0 ? "" : String.format(Locale.ROOT, ", %,d failed", failed));
-        return done == 0
-                ? counts + ", " + Progress.time(elapsed)
-                : "%s, about %s left"
-                        .formatted(
-                                counts,
-                                Progress.time(elapsed.multipliedBy(total - done).dividedBy(done)));
+        Duration left = done == 0
+                ? Duration.ZERO
+                : elapsed.minus(sinceLast)
+                        .multipliedBy(total - done)
+                        .dividedBy(done)
+                        .minus(sinceLast);
+        return left.toSeconds() > 0
+                ? "%s, about %s left".formatted(counts, Progress.time(left))
+                : counts + ", " + Progress.time(elapsed);
     }
 
     /** Returns when all work that it has begun has ended. A {@link Failure} of the work is its database's result. */
@@ -90,6 +97,7 @@ final class EachStage implements AutoCloseable {
 
     private synchronized void add(EachResult result, boolean ofPlatform) {
         results.add(result);
+        lastEnd = System.nanoTime();
         failures += result.hasFailed() ? 1 : 0;
         platformFailures += ofPlatform ? 1 : 0;
     }

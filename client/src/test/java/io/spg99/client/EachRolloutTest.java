@@ -236,8 +236,11 @@ class EachRolloutTest extends EachFixture {
 
     @Test
     void theProgressHasTheTimeThatIsLeft() {
-        assertEquals("0 of 1,000, 3 s", EachStage.state(0, 0, 1000, Duration.ofSeconds(3)));
+        assertEquals("0 of 1,000, 3 s", EachStage.state(0, 0, 1000, Duration.ofSeconds(3), Duration.ZERO));
         assertEquals(
-                "250 of 1,000, 2 failed, about 3 min 0 s left", EachStage.state(250, 2, 1000, Duration.ofMinutes(1)));
+                "250 of 1,000, 2 failed, about 3 min 0 s left",
+                EachStage.state(250, 2, 1000, Duration.ofMinutes(1), Duration.ZERO));
+        assertEquals("1 of 3, about 7 s left", EachStage.state(1, 0, 3, Duration.ofSeconds(8), Duration.ofSeconds(3)));
+        assertEquals("1 of 3, 20 s", EachStage.state(1, 0, 3, Duration.ofSeconds(20), Duration.ofSeconds(15)));
     }
 }

@@ -222,7 +222,7 @@ final class EachRollout {
         if (rest.isEmpty()) {
             return true;
         }
-        try (EachStage stage = new EachStage(call, progress, "Running", rest.size(), failuresLeft)) {
+        try (EachStage stage = new EachStage(call, progress, "Running on the databases", rest.size(), failuresLeft)) {
             boolean goesOn = change(stage, rest, false, state);
             failuresLeft = stage.failuresLeft();
             return goesOn;
@@ -308,8 +308,11 @@ final class EachRollout {
                         || !rehearsals.containsKey(result.database().id()))
                 .count();
         if (open > 0) {
+            boolean onlyUnknown = call.has("--state")
+                    && all.stream().allMatch(result -> result.isDone() || result.status() == Status.UNKNOWN);
+            String advice = onlyUnknown ? "--retry runs them again" : next;
             throw EachResult.failure(
-                    all, "%d of %s did not succeed; %s".formatted(open, Plural.of(all.size(), "database"), next));
+                    all, "%d of %s did not succeed; %s".formatted(open, Plural.of(all.size(), "database"), advice));
         }
     }
 }

@@ -78,7 +78,7 @@ final class EachSelection {
                 .distinct()
                 .toList();
         if (!parents.isEmpty()) {
-            call.say("Not selected, but the parent of selected databases: %s. New copies will lack this change."
+            call.say("The selection has branches of %s, but not that parent, so new branches will lack any change."
                     .formatted(Cells.some(parents)));
         }
     }

@@ -152,8 +152,8 @@ final class EachState implements Closeable {
                 throw foreign();
             }
             if (!line.text("digest").equals(digest(line.text("salt"), command))) {
-                throw Failure.failed(
-                        "%s belongs to another command (%s …): name a new file".formatted(name, line.text("program")));
+                throw Failure.failed("%s belongs to another program or other arguments (%s …): name a new file"
+                        .formatted(name, line.text("program")));
             }
         } else if (line.has("id") && status(line).isPresent()) {
             earlier.put(line.text("id"), text);

@@ -51,7 +51,7 @@ class EachSelectionTest extends EachFixture {
         shop.add("customer").with("parent", "a").with("parent_id", "id-a");
 
         assertEquals(List.of("b", "c", "customer", "d", "a"), planned("shop/*"));
-        expect(0, shop.each("shop/c* --dry-run", "true"), "the parent of selected databases: shop/a.");
+        expect(0, shop.each("shop/c* --dry-run", "true"), "branches of shop/a, but not that parent");
     }
 
     @Test

@@ -111,8 +111,8 @@ class EachStateTest extends EachFixture {
         expect(0, shop.each("shop/a --state v.jsonl", "true"));
         write("v42.sql", "DROP TABLE old");
 
-        expect(1, shop.each(ONE_BY_ONE, "true again"), "v.jsonl belongs to another command");
-        expect(1, shop.run("each", "shop/*", "--state", "v.jsonl", "--upgrade-to", "18"), "another command");
+        expect(1, shop.each(ONE_BY_ONE, "true again"), "v.jsonl belongs to another program or other arguments");
+        expect(1, shop.run("each", "shop/*", "--state", "v.jsonl", "--upgrade-to", "18"), "another program or other arguments");
         expect(1, shop.each("shop/* --state v42.sql", "true"), "v42.sql is not a state file");
 
         assertEquals("DROP TABLE old", read("v42.sql"));
@@ -126,7 +126,7 @@ class EachStateTest extends EachFixture {
 
         expect(0, shop.run(command.split(" ", -1)));
         expect(0, shop.run(command.split(" ", -1)), "(1 earlier)");
-        expect(1, shop.run(command.replace("secret", "other").split(" ", -1)), "another command (true ");
+        expect(1, shop.run(command.replace("secret", "other").split(" ", -1)), "other arguments (true ");
         expect(0, shop.run(command.replace("v.jsonl", "w.jsonl").split(" ", -1)));
 
         assertFalse(read("v.jsonl").contains("secret"), read("v.jsonl"));
@@ -158,7 +158,12 @@ class EachStateTest extends EachFixture {
         expect(1, shop.each(ONE_BY_ONE, script), "1 database with an unknown outcome: signal 9");
         write("mended", "");
 
-        expect(1, shop.each(ONE_BY_ONE, script), "Only --retry runs these again", "'spg99 db restore shop/b --at");
+        expect(
+                1,
+                shop.each(ONE_BY_ONE, script),
+                "Only --retry runs these again",
+                "'spg99 db restore shop/b --at",
+                "did not succeed; --retry runs them again");
         assertEquals("a b c d", shop.runs());
         expect(0, shop.each(ONE_BY_ONE + " --retry", script));
         assertEquals("a b c d b", shop.runs());

@@ -23,6 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -59,10 +60,14 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 node.resources().storage().builds()::names,
                 Optional.of(compute.memory()),
                 (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build));
-        this.placement = new Placement(here, states, isSystem);
+        this.placement = new Placement(here, states, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
+    }
+
+    private static Optional<String> zoneOf(Cluster cluster, Optional<Address> member) {
+        return Zones.ofMember(cluster, member.orElseGet(() -> cluster.selfMember().address()));
     }
 
     Placement placement() {
@@ -105,7 +110,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     synchronized Set<String> databases(boolean withRemoteWriters) {
         return Stream.concat(
                         placement.databases(withRemoteWriters).stream(),
-                        hosted.stream().map(HostedRun::databaseId))
+                        hosted.stream().filter(run -> !run.lasting()).map(HostedRun::databaseId))
                 .filter(databaseId -> !databaseId.equals(SystemDatabase.ID))
                 .collect(Collectors.toSet());
     }

@@ -32,6 +32,9 @@ public final class Charge {
     /** Empty if the database must not be stopped early. */
     private Optional<Instant> lastUsed = Optional.empty();
 
+    /** Present for a standby, until it takes over. */
+    private Optional<Runnable> giveWay = Optional.empty();
+
     private Instant askedToSleep = Instant.MIN;
     private Instant askedToMove = Instant.MIN;
 
@@ -66,6 +69,11 @@ public final class Charge {
     /** The server has become the writer or a replica of a tenant's database. */
     public void serves(Relief offered) {
         ledger.change(() -> relief = Optional.of(offered));
+    }
+
+    /** @param end ends the standby when another server needs its memory; empty once the standby takes over */
+    public void givesWay(Optional<Runnable> end) {
+        ledger.change(() -> giveWay = end);
     }
 
     /** @param when empty if the database must not be stopped early */
@@ -120,6 +128,15 @@ public final class Charge {
                 && lastUsed.filter(
                                 used -> !used.plus(settings.earlySleepAfter()).isAfter(now))
                         .isPresent();
+    }
+
+    boolean canGiveWay(Instant now) {
+        return giveWay.isPresent() && !isLeaving(now);
+    }
+
+    void askToGiveWay(Instant now) {
+        askedToSleep = now;
+        giveWay.orElseThrow().run();
     }
 
     boolean isMovable(Instant now) {

@@ -40,6 +40,9 @@ public final class MemoryLedger {
 
     private record Kept(Charge charge, Instant until) {}
 
+    /** The bytes that must be freed for the servers that wait. */
+    private record Lack(long ofAll, long withoutStandbys) {}
+
     private final InstantSource clock;
     private final Set<Charge> admitted = new LinkedHashSet<>();
     private final List<Charge> waiting = new ArrayList<>();
@@ -115,10 +118,11 @@ public final class MemoryLedger {
         long idle = 0;
         for (Charge charge : admitted) {
             used += charge.bytes(settings);
-            idle += charge.isIdle(settings, now) || charge.isLeaving(now) ? charge.bytes(settings) : 0;
+            boolean canBeFreed = charge.isIdle(settings, now) || charge.canGiveWay(now) || charge.isLeaving(now);
+            idle += canBeFreed ? charge.bytes(settings) : 0;
         }
         long wakes = waiting.stream()
-                .filter(charge -> charge.urgency != Urgency.GROWTH && !isTooSmallFor(charge.need))
+                .filter(charge -> charge.urgency.compareTo(Urgency.GROWTH) < 0 && !isTooSmallFor(charge.need))
                 .count();
         return new Room(settings.size(), used, idle, (int) wakes);
     }
@@ -167,8 +171,9 @@ public final class MemoryLedger {
         Instant now = clock.instant();
         releaseKept(now);
         long outgrown = expected(charge -> !charge.isLeaving(now)) - Room.limitOf(settings.size());
-        long lacking = waiting.isEmpty() ? 0 : admitWaiting(now);
-        long freed = stopIdle(Math.max(outgrown, lacking), now);
+        Lack lack = waiting.isEmpty() ? new Lack(0, 0) : admitWaiting(now);
+        long freed = stopIdle(Math.max(outgrown, lack.ofAll()), now);
+        freed += endStandbys(Math.max(outgrown, lack.withoutStandbys()) - freed, now);
         if (outgrown > freed) {
             moveOne(now);
         } else {
@@ -178,25 +183,27 @@ public final class MemoryLedger {
 
     /**
      * Admits in order. A server that would not fit even without the idle databases is passed over, because it would
-     * otherwise keep all smaller ones waiting.
-     *
-     * @return the bytes that must be freed for the others
+     * otherwise keep all smaller ones waiting. All but standbys can also get the memory of standbys.
      */
-    private long admitWaiting(Instant now) {
+    private Lack admitWaiting(Instant now) {
         long used =
                 admitted.stream().mapToLong(charge -> charge.bytes(settings)).sum();
         long staying = expected(charge -> !charge.isLeaving(now));
         long idle = expected(charge -> charge.isIdle(settings, now));
+        long standbys = expected(charge -> charge.canGiveWay(now));
         long lacking = 0;
+        long lackingWithoutStandbys = 0;
         boolean blocked = false;
         for (Charge next : List.copyOf(waiting)) {
             long most = ceiling(next.urgency) - next.bytes(settings);
-            if (staying - idle > most) {
+            boolean isStandby = next.urgency == Urgency.STANDBY;
+            if (staying - idle - (isStandby ? 0 : standbys) > most) {
                 continue;
             }
             blocked |= used > most;
             if (blocked) {
                 lacking = Math.max(lacking, staying - most);
+                lackingWithoutStandbys = isStandby ? lackingWithoutStandbys : lacking;
             } else {
                 waiting.remove(next);
                 admitted.add(next);
@@ -205,14 +212,14 @@ public final class MemoryLedger {
             }
             staying += next.expected(settings);
         }
-        return lacking;
+        return new Lack(lacking, lackingWithoutStandbys);
     }
 
     private long ceiling(Urgency urgency) {
         return switch (urgency) {
             case ALWAYS -> Long.MAX_VALUE;
             case LOST_WRITER -> settings.size();
-            case WAKE, GROWTH -> Room.limitOf(settings.size());
+            case WAKE, GROWTH, STANDBY -> Room.limitOf(settings.size());
         };
     }
 
@@ -236,6 +243,22 @@ public final class MemoryLedger {
             freed += longest.get().expected(settings);
             earlySleeps++;
             longest.get().askToSleep(now);
+        }
+        return freed;
+    }
+
+    /** Returns the bytes that the standbys have which were asked to end. The newest is the least warm. */
+    private long endStandbys(long wanted, Instant now) {
+        long freed = 0;
+        while (freed < wanted) {
+            Optional<Charge> newest = admitted.stream()
+                    .filter(charge -> charge.canGiveWay(now))
+                    .max(Comparator.comparing(charge -> charge.since));
+            if (newest.isEmpty()) {
+                break;
+            }
+            freed += newest.get().expected(settings);
+            newest.get().askToGiveWay(now);
         }
         return freed;
     }

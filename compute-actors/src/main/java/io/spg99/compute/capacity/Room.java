@@ -6,7 +6,7 @@ package io.spg99.compute.capacity;
  *
  * @param size    what the node may give to servers
  * @param used    what its servers are charged
- * @param idle    the part of {@code used} that the node can free by stopping idle databases
+ * @param idle    the part of {@code used} that the node can free by stopping idle databases and standbys
  * @param waiting the number of wakes that wait for room
  */
 public record Room(long size, long used, long idle, int waiting) {

@@ -8,5 +8,7 @@ public enum Urgency {
     LOST_WRITER,
     WAKE,
     /** It is a candidate or a replica, so its database has a writer that serves meanwhile. */
-    GROWTH
+    GROWTH,
+    /** It is a database's standby, which ends when any other server needs its memory. */
+    STANDBY
 }

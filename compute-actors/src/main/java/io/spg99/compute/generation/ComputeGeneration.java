@@ -45,6 +45,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * PREPARING    directory created, Recover known    PREPARING    fetch the WAL in parallel
  * PREPARING    files and WAL written               STARTING     let the held server recover, or start PostgreSQL
  * PREPARING    the same, for a candidate           FOLLOWING    start PostgreSQL as a standby, stream WAL
+ * FOLLOWING    a standby's memory is wanted        ENDING       immediate shutdown
  * FOLLOWING    TakeOver                            STARTING     fetch the rest of the WAL, then promote
  * STARTING     port taken by another process       STARTING     start PostgreSQL on another port
  * STARTING     ready, TLI and end of WAL verified  CONFIGURING  send Accepting; apply the managed configuration
@@ -156,9 +157,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.standby = new Standby(shared);
         this.shutdown = new Shutdown(shared, server, standby, statements, slots);
         this.startup = new Startup(
-                shared,
-                server,
-                LineageChunking.of(context.getSystem().settings().config()));
+                shared, server, standby.follower(), LineageChunking.of(context.getSystem().settings().config()));
 
         // The Gateway's clock may be ahead of this node's.
         Instant now = startup.launchedAt();
@@ -191,6 +190,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Recover recover -> onRecover(recover.recovery());
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
+            case GenerationCommand.ShareWorkingSet share -> node.files().publishWorkingSet(spec);
+            case GenerationCommand.TimelineAt timeline -> onTimelineAt(timeline);
             case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published);
             case GenerationCommand.Checkpoint checkpoint -> monitor.onCheckpointWanted();
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
@@ -211,6 +212,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Stop stop -> onStop();
             case GenerationCommand.Kill kill -> fail("killed on request");
             case InternalCommand.RoomFound found -> onRoomFound();
+            case InternalCommand.MemoryWanted wanted -> onMemoryWanted();
             case InternalCommand.Admitted admitted -> onAdmitted();
             case InternalCommand.ServerReady ready -> onServerReady(ready.pid());
             case InternalCommand.ServerExited exited -> onServerExited(exited);
@@ -282,7 +284,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FILES -> startup.recordPhase("files", took);
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
-            case PROBE, SET_MAX_WAL_SIZE -> {}
+            case PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE -> {}
+            case KEEP_SNAPSHOT -> standby.follower().usage().ifPresent(memory::onSampled);
             case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
             case STORE_SLOTS -> slots.onStored();
@@ -313,6 +316,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE, WRITE_LIMITS ->
                 onFatalStepFailed(step, reason);
             case SAMPLE, MEASURE -> {} // The next timer or request tries again.
+            case POLL_REPLAY, KEEP_SNAPSHOT -> onUpkeepFailed(step, reason);
             case CHECKPOINT -> monitor.onCheckpointFailed();
             case SET_MAX_WAL_SIZE -> monitor.onMaxWalSizeFailed();
             case STATEMENTS -> statements.onPollFailed(reason);
@@ -406,6 +410,28 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void reportReplay() {
         if (state == FOLLOWING) {
             standby.failure().ifPresentOrElse(this::fail, standby::report);
+        } else if (state == STARTING && spec.standby()) {
+            standby.report();
+        }
+    }
+
+    /** The monitor must know the newest snapshot, or the promoted server would take its first one for that. */
+    private void onTimelineAt(GenerationCommand.TimelineAt timeline) {
+        if (standby.onTimelineAt(timeline)) {
+            monitor.onSnapshot(new GenerationCommand.SnapshotPublished(timeline.snapshot()));
+        }
+    }
+
+    /** If these steps keep failing, the server counts as frozen, or its hold expires. */
+    private void onUpkeepFailed(Step step, String reason) {
+        if (state == FOLLOWING) {
+            getContext().getLog().info("a step of the standby failed: step={} reason={}", step, reason);
+        }
+    }
+
+    private void onMemoryWanted() {
+        if (state == WAITING || state == PREPARING || state == FOLLOWING) {
+            fail("another server needs its memory");
         }
     }
 
@@ -414,7 +440,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             fail("cannot take over: state=" + state);
             return;
         }
-        standby.stopReporting();
+        Optional<String> failure = standby.failure().filter(any -> spec.standby());
+        if (failure.isPresent()) {
+            fail(failure.get());
+            return;
+        }
+        memory.onTakeOver();
         become(STARTING, "takes over at " + end.end());
         setDeadline(node.settings().startDeadline());
         startup.beginTakeOver(end);
@@ -432,6 +463,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             return;
         }
         startup.endPhase("postgres");
+        standby.onPromoted();
         become(CONFIGURING, "recovery ended at " + startup.recovery().end());
         setDeadline(node.settings().configureDeadline());
         server.acceptsAt(writer);
@@ -463,7 +495,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                     startup.recovery(),
                     SlotLimits.of(getContext().getSystem().settings().config()));
         }
-        if (spec.prepareOnly()) {
+        // A lost writer had no time to repair the owner's login, so a standby needs the tasks of a wake.
+        if (spec.prepareOnly() && !spec.standby()) {
             logins.syncLater();
         } else {
             deferredTasks.schedule();
@@ -608,6 +641,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         memory.onEnding(cause instanceof Cause.Requested);
         become(ENDING, cause.reason());
         server.closeRoles();
+        standby.stopReporting();
         steps.interrupt();
         setDeadline(INTERRUPT_DEADLINE);
     }
@@ -618,7 +652,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             memory.release();
             monitor.stop();
             timers.cancel(DEADLINE);
-            standby.stopReporting();
             statements.stop();
             shutdown.cleanUp();
         }
@@ -633,6 +666,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> onPostStop() {
         memory.release();
         server.closeRoles();
+        standby.closeSession();
         admission.release();
         shutdown.onActorStopped();
         return this;

@@ -5,6 +5,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.pageserver.SnapshotPlan;
+import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
@@ -25,6 +26,25 @@ public sealed interface GenerationCommand extends ComputeMessage {
     /** Store the prewarm list for a candidate that is about to be prepared. No answer. */
     enum ShareHot implements GenerationCommand {
         INSTANCE
+    }
+
+    /** Store a prewarm list with all the blocks in use, for the standby. It needs format 13. No answer. */
+    enum ShareWorkingSet implements GenerationCommand {
+        INSTANCE
+    }
+
+    /**
+     * Tells a standby each second how far its timeline has come. It needs format 13. No answer.
+     *
+     * @param end      the quorum position
+     * @param sources  the Safekeepers that serve the WAL, best first
+     * @param snapshot the end of the newest snapshot
+     */
+    record TimelineAt(Lsn end, List<WalSource> sources, Lsn snapshot) implements GenerationCommand {
+
+        public TimelineAt {
+            sources = List.copyOf(sources);
+        }
     }
 
     /** A HandOver may come soon: it is to be quick. Answer: {@link GenerationEvent.HandOverPrepared}. */

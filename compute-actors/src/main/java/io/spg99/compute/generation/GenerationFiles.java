@@ -33,7 +33,7 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
-    /** Finds and holds the snapshot from which a replica starts. Blocks. */
+    /** Finds and holds the snapshot from which a replica or a standby starts. Blocks. */
     ReplicaSnapshot chooseForReplica(GenerationSpec spec, InstantSource clock) throws IOException {
         return images.chooseForReplica(
                 spec.image(), spec.base(), spec.generation(), spec.profile().cacheLimitBytes(), clock);
@@ -221,6 +221,21 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
     /** Stores the list of the generation's hot blocks for its successor. Does not block. */
     void publishHotBlocks(GenerationSpec spec) {
         images.share(run.pgdata(spec));
+    }
+
+    /** Stores the list of all blocks that the writer uses, for its standby. Does not block. */
+    void publishWorkingSet(GenerationSpec spec) {
+        images.shareWorkingSet(run.pgdata(spec));
+    }
+
+    /** Starts fetching the blocks of that list into a standby's cache. Does not block. */
+    void fetchWorkingSet(GenerationSpec spec) {
+        images.fetchWorkingSet(run.pgdata(spec));
+    }
+
+    /** Lets a promoted standby pin its snapshot. Does not block. */
+    void pinSnapshot(GenerationSpec spec) {
+        images.promoted(run.pgdata(spec));
     }
 
     /** Starts fetching the hot blocks of the writer that this candidate follows. Does not block. */

@@ -105,19 +105,19 @@ public final class GenerationHost {
         boolean standby = spec.writer().isPresent();
         ActorRef<Request> self = context.getSelf();
         Optional<HostedGeneration.Candidate> candidate = listener.filter(any -> standby)
-                .map(told -> new HostedGeneration.Candidate(
+                .map(told -> new HostedGeneration.Candidate(spec.standby(),
                         () -> told.onOrphaned(spec.databaseId()), child -> self.tell(new Serving(child))));
         ActorRef<GenerationCommand> child = context.spawnAnonymous(
                 HostedGeneration.create(spec.generation(), owner -> here.apply(spec, owner), begin.owner(), candidate));
         context.watchWith(child, new Stopped(child));
-        children.put(child, new HostedRun(spec.databaseId(), spec.generation(), standby));
+        children.put(child, new HostedRun(spec.databaseId(), spec.generation(), standby, spec.standby()));
         begin.replyTo().tell(new Begun(child));
     }
 
     private void onAdopt(Adopt adopt) {
-        HostedRun wanted = new HostedRun(adopt.databaseId(), adopt.generation(), true);
+        
         children.forEach((child, run) -> {
-            if (run.equals(wanted)) {
+            if (run.standby() && run.databaseId().equals(adopt.databaseId()) && run.generation() == adopt.generation()) {
                 HostedGeneration.adopt(child, adopt);
             }
         });

@@ -24,13 +24,14 @@ import java.util.OptionalInt;
  * @param failures     the database's failed starts since it was last ready; for a candidate, the failed candidates of
  *                     this writer
  * @param wantedSince  when its first client began to wait, if that is known; generations start in this order
- * @param previous     no generation between this number and {@code generation} was started; a lower value than 1 means
+ * @param previous     no generation between this number and {@code generation} has written; a lower value than 1 means
  *                     that this is not known, as in a message from an earlier release
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
  * @param logical      whether the server has logical replication
  * @param limits       the limits with which the server starts; a message from an earlier release has none
  * @param locale       the text of a {@link io.spg99.storage.agent.ServerLocale}
  * @param libraries    the sorted names of the database's {@code preload_libraries}
+ * @param standby      whether the candidate is the database's standby, which follows for as long as the writer runs
  */
 public record GenerationSpec(
         String databaseId,
@@ -49,7 +50,8 @@ public record GenerationSpec(
         boolean logical,
         WriteLimits limits,
         Optional<String> locale,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean standby) {
 
     /** The managed configuration with logical replication is another one, whose version is higher by this much. */
     private static final int LOGICAL_VERSIONS = 1000;
@@ -70,6 +72,11 @@ public record GenerationSpec(
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
         limits = Objects.requireNonNullElse(limits, WriteLimits.NONE);
         libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
+    }
+
+    /** A released constructor, from before {@code standby} was added. */
+    public GenerationSpec(String databaseId, String databaseName, String roleName, String image, TimelineBase base, int generation, int configured, Profile profile, OptionalInt writer, int failures, Optional<Instant> wantedSince, int previous, Optional<String> tenant, boolean logical, WriteLimits limits, Optional<String> locale, List<String> libraries) {
+        this(databaseId, databaseName, roleName, image, base, generation, configured, profile, writer, failures, wantedSince, previous, tenant, logical, limits, locale, libraries, false);
     }
 
     /** A released constructor, from before {@code libraries} was added. */
@@ -301,8 +308,7 @@ public record GenerationSpec(
                 tenant,
                 logical,
                 limits,
-                locale,
-                names);
+                locale, names, standby);
     }
 
     /** The version of the managed configuration that this generation establishes. */
@@ -321,7 +327,7 @@ public record GenerationSpec(
 
     Urgency urgency() {
         if (prepareOnly()) {
-            return Urgency.GROWTH;
+            return standby ? Urgency.STANDBY : Urgency.GROWTH;
         }
         return wantedSince.filter(FIRST::equals).isPresent() ? Urgency.LOST_WRITER : Urgency.WAKE;
     }

@@ -33,13 +33,20 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     /** This is longer than a shard takes to move. */
     private static final Duration ADOPTION_LIMIT = Duration.ofSeconds(15);
 
+    /** The next actor needs the journal, and replacing a frozen system database can take 25 s. */
+    private static final Duration STANDBY_ADOPTION_LIMIT = Duration.ofSeconds(60);
+
+    /** A request for the next actor is lost if it reaches the node of the former one. */
+    private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
+
     /**
      * The callbacks of a candidate that may be adopted.
      *
+     * @param lasting  whether it is its database's standby
      * @param orphaned runs when it has lost its owner
      * @param serving  gets this actor when the candidate has become the writer
      */
-    record Candidate(Runnable orphaned, Consumer<ActorRef<GenerationCommand>> serving) {}
+    record Candidate(boolean lasting, Runnable orphaned, Consumer<ActorRef<GenerationCommand>> serving) {}
 
     sealed interface Message {}
 
@@ -58,6 +65,10 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     }
 
     private enum OwnerGone implements Message {
+        INSTANCE
+    }
+
+    private enum StillOrphaned implements Message {
         INSTANCE
     }
 
@@ -128,6 +139,7 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
             case OwnerGone gone -> onOwnerGone();
             case Adopted adopted -> onAdopted(adopted.request());
             case NotAdopted limit -> end();
+            case StillOrphaned still -> askForOwner();
             case Again again -> onAgain();
         };
     }
@@ -166,7 +178,15 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
         if (!adoptable || ended.isPresent()) {
             return end();
         }
-        timers.startSingleTimer(NotAdopted.INSTANCE, ADOPTION_LIMIT);
+        boolean lasting = candidate.orElseThrow().lasting();
+        timers.startSingleTimer(NotAdopted.INSTANCE, lasting ? STANDBY_ADOPTION_LIMIT : ADOPTION_LIMIT);
+        if (lasting) {
+            timers.startTimerWithFixedDelay(StillOrphaned.INSTANCE, ASK_AGAIN);
+        }
+        return askForOwner();
+    }
+
+    private Behavior<Message> askForOwner() {
         candidate.orElseThrow().orphaned().run();
         return this;
     }
@@ -175,6 +195,7 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     private Behavior<Message> onAdopted(GenerationHost.Adopt request) {
         if (adoptable) {
             timers.cancel(NotAdopted.INSTANCE);
+            timers.cancel(StillOrphaned.INSTANCE);
             getContext().unwatch(owner);
             owner = request.owner();
             getContext().watchWith(owner, OwnerGone.INSTANCE);

@@ -36,6 +36,11 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         INSTANCE
     }
 
+    /** Another server needs the memory of this standby. */
+    enum MemoryWanted implements InternalCommand {
+        INSTANCE
+    }
+
     /** The queue in which the generation waits has admitted it. */
     enum Admitted implements InternalCommand {
         INSTANCE

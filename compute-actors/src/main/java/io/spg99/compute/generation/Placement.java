@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,6 +28,7 @@ import org.apache.pekko.actor.typed.Signal;
 import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the node of each generation of this node's Database actors: this one, or another one with a
@@ -36,6 +38,9 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  * <p>A candidate goes to a node that has memory for it. It prefers a node that no earlier candidate of the same writer
  * has failed on, then one that is not the writer's, then the one with the fewest generations of this node's actors.
  * A profile goes to a node that is smaller than itself only if no node is larger. Any thread may call this class.
+ *
+ * <p>A database's standby goes to the best {@link StandbySite} that has memory for it. If standbys fail there again and
+ * again, the other nodes have their turn.
  *
  * <p>Only nodes that have the timeline's PostgreSQL build are used. One that takes no generations, for example because
  * it is drained, is used only if the database could not run otherwise. Such a node's drain does not finish, and a
@@ -66,6 +71,7 @@ public final class Placement
     private final PeerNodes peers;
     private final RoomHints hints;
     private final Predicate<GenerationSpec> alwaysFits;
+    private final Function<Optional<Address>, Optional<String>> zones;
 
     /** The generations that have not ended. */
     private final Map<Run, Place> running = new ConcurrentHashMap<>();
@@ -93,6 +99,12 @@ public final class Placement
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here,
             PeerNodes peers,
             Predicate<GenerationSpec> alwaysFits) {
+        this(here, peers, alwaysFits, node -> Optional.empty());
+    }
+
+    /** @param zones returns the zone of another node, or of this one for an empty address */
+    public Placement(BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here, PeerNodes peers, Predicate<GenerationSpec> alwaysFits, Function<Optional<Address>, Optional<String>> zones) {
+        this.zones = zones;
         this.alwaysFits = alwaysFits;
         this.here = here;
         this.peers = peers;
@@ -140,6 +152,7 @@ public final class Placement
             String databaseId, int generation, ActorRef<GenerationEvent> owner) {
         Run run = new Run(databaseId, generation);
         return peers.hostOf(new HostedRun(databaseId, generation, true))
+                .or(() -> peers.hostOf(new HostedRun(databaseId, generation, true, true)))
                 .map(host -> Behaviors.setup(context -> {
                     boolean local = host.path().address().hasLocalScope();
                     running.put(run, local ? Place.HERE : new Place(Optional.of(host.narrow())));
@@ -173,6 +186,15 @@ public final class Placement
         Optional<Place> best = roomiest(others, bytes, Urgency.WAKE);
         best.ifPresent(place -> hints.claim(databaseId, place.elsewhere(), bytes));
         return best.isPresent();
+    }
+
+    @Override
+    public boolean hasBetterNodeForStandby(String databaseId, int standby, int writer, String image, Profile profile) {
+        Comparator<Place> safestFirst = safestFirst(databaseId, writer);
+        Place current = running.getOrDefault(new Run(databaseId, standby), Place.HERE);
+        List<Place> usable = largeEnough(usable(image), profile);
+        Map<Place, Fit> fits = fits(usable, hints.atStart(profile), Urgency.STANDBY);
+        return usable.stream().anyMatch(place -> hasFreeMemory(fits.get(place)) && safestFirst.compare(place, current) < 0);
     }
 
     @Override
@@ -215,7 +237,7 @@ public final class Placement
     /** Synchronized, because the second of two simultaneous placements must see the first. */
     private synchronized Place place(Run run, GenerationSpec spec) {
         hints.forgetClaim(spec.databaseId());
-        Place place = spec.prepareOnly() ? forCandidate(spec) : forWake(spec);
+        Place place = spec.prepareOnly() ? forFollower(spec) : forWake(spec);
         if (place.elsewhere().isPresent()) {
             hints.claim(spec.databaseId(), place.elsewhere(), hints.atStart(spec.profile()));
         }
@@ -267,6 +289,35 @@ public final class Placement
     private Map<Place, Fit> fits(List<Place> among, long bytes, Urgency urgency) {
         return among.stream()
                 .collect(Collectors.toMap(place -> place, place -> hints.fit(place.elsewhere(), bytes, urgency)));
+    }
+
+    private Place forFollower(GenerationSpec spec) {
+        return spec.standby() ? forStandby(spec) : forCandidate(spec);
+    }
+
+    /** The memory that a node could free may be that of other standbys, which this one cannot get. */
+    private Place forStandby(GenerationSpec spec) {
+        List<Place> usable = largeEnough(usable(spec.image()), spec.profile());
+        Map<Place, Fit> fits = fits(usable, hints.atStart(spec.profile()), Urgency.STANDBY);
+        List<Place> bestFirst = usable.stream()
+                .sorted(Comparator.comparing((Place place) -> fits.get(place) == Fit.NO)
+                        .thenComparing(safestFirst(spec.databaseId(), spec.writer().getAsInt()))
+                        .thenComparing(place -> !hasFreeMemory(fits.get(place)))
+                        .thenComparingInt(place -> Collections.frequency(running.values(), place)))
+                .toList();
+        return bestFirst.get(spec.failures() / FAILURES_HERE % bestFirst.size());
+    }
+
+    private static boolean hasFreeMemory(@Nullable Fit fit) {
+        return fit == Fit.NOW || fit == Fit.UNKNOWN;
+    }
+
+    private Comparator<Place> safestFirst(String databaseId, int writer) {
+        Place writers = running.getOrDefault(new Run(databaseId, writer), Place.HERE);
+        Optional<String> zone = zones.apply(writers.elsewhere());
+        return Comparator.comparing(
+                place -> new StandbySite(place.equals(writers), place.equals(Place.HERE), StandbySite.mayShareZone(zone, zones.apply(place.elsewhere()))),
+                StandbySite.SAFEST_FIRST);
     }
 
     private Place forCandidate(GenerationSpec spec) {

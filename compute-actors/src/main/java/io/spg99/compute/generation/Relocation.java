@@ -35,6 +35,11 @@ public interface Relocation {
         return false;
     }
 
+    /** Returns true if a node with room for the standby would be lost together with its writer less easily than its own. */
+    default boolean hasBetterNodeForStandby(String databaseId, int standby, int writer, String image, Profile profile) {
+        return false;
+    }
+
     /** Returns true if a server of this profile would not fit on any compute node, even on an empty one. */
     default boolean fitsNoNode(Profile profile) {
         return false;

@@ -6,7 +6,7 @@ import io.spg99.compute.capacity.NoRoomException;
 import io.spg99.compute.capacity.Relief;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.Estate;
-import io.spg99.compute.image.ReplicaSnapshot;
+import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.postgres.LogNames;
@@ -30,8 +30,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The PostgreSQL server of a read replica, with its files and its WAL stream. It starts like the standby of a
- * candidate, but this class cannot promote it. Any thread may call the methods that do not block.
+ * The PostgreSQL server of a read replica, with its files and its WAL stream. It is a {@link Follower},
+ * but this class cannot promote it. Any thread may call the methods that do not block.
  */
 public final class ReplicaServer {
 
@@ -39,16 +39,12 @@ public final class ReplicaServer {
     private final Charge charge;
     private final String databaseId;
     private final GenerationSpec spec;
-
-    // The start sets these in this order.
-    private volatile Optional<ReplicaSnapshot> snapshot = Optional.empty();
-    private volatile Optional<WalProvider.Following> wal = Optional.empty();
-    private volatile Optional<PostgresProcess> process = Optional.empty();
+    private final Follower follower;
 
     /** The last generation whose WAL the server gets. */
     private volatile int followed;
 
-    private volatile Optional<ServerUsage> usage = Optional.empty();
+    
 
     /** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
@@ -73,6 +69,7 @@ public final class ReplicaServer {
                         writer.previous(),
                         writer.tenant())
                 .withLibraries(writer.libraries());
+        this.follower = new Follower(node, spec);
         this.charge = node.memory()
                 .request(spec.profile().need(), Urgency.GROWTH, node.clock().instant());
     }
@@ -81,19 +78,17 @@ public final class ReplicaServer {
     public WriterAddress start(Recovery known, Duration maxStandbyDelay) throws IOException {
         awaitRoom();
         GenerationFiles files = node.files();
-        ReplicaSnapshot chosen = files.chooseForReplica(spec, node.clock());
-        snapshot = Optional.of(chosen);
+        StartFiles.Chosen chosen = follower.holdSnapshot();
         int port = node.provisioner()
-                .provision(spec, node::freePort, chosen::first)
+                .provision(spec, node::freePort, () -> chosen)
                 .port();
-        files.writeDataFiles(spec, chosen.first());
+        files.writeDataFiles(spec, chosen);
 
-        // The snapshot may be newer than the known position. It has only WAL that the quorum has.
-        Recovery from = new Recovery(known.history(), Lsn.max(known.end(), chosen.end()), known.sources());
+        Recovery from = follower.includingSnapshot(known);
         files.fetchWal(
                 spec, from, Prefetch.start(Runnable::run, () -> Estate.NONE), CompletableFuture.completedFuture(true));
         files.announceHistory(spec, from);
-        wal = Optional.of(node.standbyLauncher().follow(spec, from));
+        follower.stream(from);
 
         Map<String, String> parameters = new HashMap<>();
         parameters.put("recovery_target_timeline", "latest");
@@ -107,8 +102,7 @@ public final class ReplicaServer {
         parameters.put("max_slot_wal_keep_size", "0");
         parameters.put("wal_keep_size", "0");
         node.logs().isReplicaOf(spec, databaseId);
-        PostgresProcess started = node.standbyLauncher().launch(spec, from, port, parameters, position -> {});
-        process = Optional.of(started);
+        PostgresProcess started = follower.launch(from, port, parameters);
         Blocking.await(started.readable().toCompletableFuture());
         files.markServing(spec);
         return node.launcher().address(spec, port);
@@ -139,47 +133,46 @@ public final class ReplicaServer {
 
     /** Tells the node how much memory a started server uses. Blocks. */
     public void measure() {
-        usage = process.flatMap(server -> ServerUsage.ofTree(server.pid(), usage));
-        usage.map(ServerUsage::memory).ifPresent(charge::measured);
+        follower.measure();
+        follower.usage().map(ServerUsage::memory).ifPresent(charge::measured);
     }
 
     /** Returns the end of the WAL that has arrived. */
     public Lsn received() {
-        return wal.map(WalProvider.Following::received).orElse(Lsn.ZERO);
+        return follower.received();
     }
 
     /** See {@link WalProvider.Following#expect}. */
     public void expect(Lsn end, List<WalSource> sources) {
-        wal.ifPresent(stream -> stream.expect(end, sources));
+        follower.expect(end, sources);
     }
 
     /** Continues with the WAL of a later generation. Does nothing if the server follows that one already. Blocks. */
     public void follow(Recovery later) throws IOException {
         if (later.parent() > followed) {
-            Lsn received = wal.orElseThrow().stop();
+            Lsn received = follower.wal().orElseThrow().stop();
             node.files().extendHistory(spec, followed, received, later);
             followed = later.parent();
-            wal = Optional.of(node.standbyLauncher().follow(spec, later));
+            follower.stream(later);
         }
     }
 
     /** Returns why the replica cannot go on, if that is so. */
     public Optional<String> failure() {
         // The log is complete only when the exit is.
-        return process.filter(PostgresProcess::hasExited)
+        return follower.process().filter(PostgresProcess::hasExited)
                 .map(server -> "PostgreSQL exited unexpectedly: log=" + server.lastError())
-                .or(() -> wal.flatMap(WalProvider.Following::failure))
-                .or(() -> snapshot.filter(ReplicaSnapshot::isLost).map(lost -> "the hold on its snapshot was lost"));
+                .or(follower::failure);
     }
 
     /** Renews the hold of a started server, if that is due. Blocks. */
     public void renewHold() throws IOException {
-        snapshot.orElseThrow().renewIfDue();
+        follower.renewHold();
     }
 
     /** Switches a started server to a newer snapshot, if it has replayed one. Blocks. */
     public void advanceSnapshot(Lsn published, Lsn replayed) throws IOException {
-        node.files().advanceReplica(spec, snapshot.orElseThrow(), published, replayed);
+        follower.advanceSnapshot(published, replayed);
     }
 
     /** Removes and returns the next lines for the tenant's log. */
@@ -189,7 +182,7 @@ public final class ReplicaServer {
 
     /** Kills the server. A replica has nothing to save. */
     public void kill() {
-        process.ifPresent(PostgresProcess::kill);
+        follower.process().ifPresent(PostgresProcess::kill);
     }
 
     /** Removes the processes, the files and the hold. No other blocking method may be running. Blocks. */
@@ -197,12 +190,10 @@ public final class ReplicaServer {
         kill();
         charge.release();
         try {
-            wal.ifPresent(WalProvider.Following::stop);
+            follower.wal().ifPresent(WalProvider.Following::stop);
         } finally {
             node.cleanup().remove(spec, false, true);
         }
-        if (snapshot.isPresent()) {
-            snapshot.get().release();
-        }
+        follower.releaseHold();
     }
 }

@@ -32,6 +32,9 @@ final class ServerMemory implements Relief {
         this.charge = spec.prepareOnly()
                 ? ledger.request(spec.profile().need(), urgency, since)
                 : ledger.requestWriter(spec.databaseId(), spec.profile().need(), urgency, since);
+        if (spec.standby()) {
+            charge.givesWay(Optional.of(() -> context.self().tell(InternalCommand.MemoryWanted.INSTANCE)));
+        }
     }
 
     /** Returns true if the generation is admitted now. Otherwise it gets {@link InternalCommand.RoomFound} later. */
@@ -58,6 +61,10 @@ final class ServerMemory implements Relief {
         context.owner()
                 .tell(new GenerationEvent.AwaitsRoom(
                         spec.generation(), ledger.whyNoRoom(need), ledger.isTooSmallFor(need)));
+    }
+
+    void onTakeOver() {
+        charge.givesWay(Optional.empty());
     }
 
     void onServing() {

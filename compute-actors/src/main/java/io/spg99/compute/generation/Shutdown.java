@@ -298,7 +298,9 @@ final class Shutdown {
         return () -> {
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
-            return new StepResult.Removed(node.cleanup().remove(spec, saveShutdownState, mayHaveProcesses));
+            boolean clean = node.cleanup().remove(spec, saveShutdownState, mayHaveProcesses);
+            standby.releaseHold();
+            return new StepResult.Removed(clean);
         };
     }
 

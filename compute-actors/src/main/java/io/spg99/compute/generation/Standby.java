@@ -2,78 +2,137 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Runs a candidate as a standby: it replays the writer's WAL and reports its progress until it takes over. */
+/**
+ * Runs a candidate as a PostgreSQL standby: it replays the writer's WAL and reports its progress until it takes over.
+ * A database's standby is such a candidate, and {@link StandbyUpkeep} lets it follow for any length of time.
+ */
 final class Standby {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
 
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);
 
-    /** The WAL that arrives from the writer, and where it began. */
-    private record Feed(Recovery from, WalProvider.Following wal) {}
+    /** A database's standby repeats a report only at every tenth tick, because it may be idle for days. */
+    private static final int TICKS_PER_REPETITION = 10;
 
     private final GenerationContext context;
     private final GenerationSpec spec;
     private final ComputeNode node;
+    private final Follower follower;
+    private final StandbyUpkeep upkeep;
 
-    /** Present from FOLLOWING on; always empty if the generation is not a candidate. */
-    private Optional<Feed> feed = Optional.empty();
+    /** Where the stream began. It is present from FOLLOWING on, and so never if the generation is no candidate. */
+    private Optional<Recovery> from = Optional.empty();
 
-    // The thread that reads PostgreSQL's log writes these two.
-    private final AtomicReference<Lsn> replayed = new AtomicReference<>(Lsn.ZERO);
-    private final AtomicReference<@Nullable WriterAddress> readableAt = new AtomicReference<>();
+    private Optional<GenerationEvent.Followed> reported = Optional.empty();
+    private long ticks;
 
     Standby(GenerationContext context) {
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
+        this.follower = new Follower(node, spec);
+        this.upkeep = new StandbyUpkeep(context, follower);
     }
 
-    /** Starts the WAL stream and the server. The directory has all WAL up to the end of {@code from}. */
-    void start(Recovery from) {
-        feed = Optional.of(new Feed(from, node.standbyLauncher().follow(spec, from)));
+    Follower follower() {
+        return follower;
+    }
+
+    /** Starts the WAL stream and the server. The directory has all WAL up to the end of {@code fetched}. */
+    void start(Recovery fetched) {
+        from = Optional.of(fetched);
+        follower.stream(fetched);
         node.files().prewarmStandby(spec);
         context.steps().start(Step.LAUNCH, () -> {
             int port = node.freePort();
-            return new StepResult.Launched(
-                    node.standbyLauncher().launch(spec, from, port, replayed::set, readableAt::set), port);
+            return new StepResult.Launched(follower.launch(fetched, port, Map.of()), port);
         });
         context.timers().startTimerWithFixedDelay(Timer.REPORT_REPLAY, REPORT_INTERVAL);
     }
 
     /** The WAL stream, if one was ever started. */
     Optional<WalProvider.Following> stream() {
-        return feed.map(Feed::wal);
+        return follower.wal();
     }
 
-    /** Why the WAL stream has failed for good; empty while it works. */
+    /** Returns why the candidate cannot go on, if that is so. */
     Optional<String> failure() {
-        return feed.orElseThrow().wal().failure();
+        return follower.failure().or(upkeep::failure);
+    }
+
+    /** Returns true if the snapshot is a new one. */
+    boolean onTimelineAt(GenerationCommand.TimelineAt timeline) {
+        follower.expect(timeline.end(), timeline.sources());
+        return upkeep.onSnapshot(timeline.snapshot());
     }
 
     void report() {
-        Lsn received = feed.orElseThrow().wal().received();
-        context.owner()
-                .tell(new GenerationEvent.Followed(
-                        spec.generation(), received, replayed.get(), Optional.ofNullable(readableAt.get())));
+        if (spec.standby()) {
+            upkeep.proceed();
+        }
+        // The owner of a standby compares the position with snapshots, so it needs the exact one.
+        Lsn replayed = spec.standby() ? upkeep.replayed() : follower.logged();
+        GenerationEvent.Followed now =
+                new GenerationEvent.Followed(spec.generation(), follower.received(), replayed, follower.readableAt());
+        boolean isQuiet = spec.standby() && context.state().get() == GenerationState.FOLLOWING;
+        if (++ticks % TICKS_PER_REPETITION == 0 || !isQuiet || !reported.equals(Optional.of(now))) {
+            reported = Optional.of(now);
+            context.owner().tell(now);
+        }
     }
 
     void stopReporting() {
         context.timers().cancel(Timer.REPORT_REPLAY);
+        closeSession();
+    }
+
+    void closeSession() {
+        upkeep.stop();
     }
 
     /** Starts the step that replays the WAL up to exactly {@code end} and promotes the server. */
     void takeOver(Recovery end, PostgresProcess process) {
-        Feed followed = feed.orElseThrow();
+        Recovery followed = from.orElseThrow();
+        WalProvider.Following wal = follower.wal().orElseThrow();
+        BooleanSupplier hasAll =
+                () -> follower.logged().equals(end.end()) || !upkeep.replayed().isBefore(end.end());
+        // The owner of a standby waits for as long as the reports show progress.
+        if (spec.standby()) {
+            report();
+        } else {
+            stopReporting();
+        }
         context.steps()
-                .run(
-                        Step.TAKE_OVER,
-                        () -> node.standbyLauncher()
-                                .takeOver(spec, followed.from(), end, followed.wal(), replayed::get, process));
+                .run(Step.TAKE_OVER, () -> node.standbyLauncher().takeOver(spec, followed, end, wal, hasAll, process));
+    }
+
+    void onPromoted() {
+        if (spec.standby()) {
+            stopReporting();
+            upkeep.passSnapshotToGeneration();
+        }
+    }
+
+    /** Does not block. A hold that stays expires by itself. */
+    void releaseHold() {
+        if (spec.standby()) {
+            Follower.THREADS.execute(() -> {
+                try {
+                    follower.releaseHold();
+                } catch (IOException e) {
+                    LOG.info("a standby's hold stays until it expires: database={} reason={}", spec.databaseId(), e.toString());
+                }
+            });
+        }
     }
 }

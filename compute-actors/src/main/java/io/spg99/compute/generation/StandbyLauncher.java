@@ -4,7 +4,6 @@ import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,8 +11,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -52,27 +51,18 @@ record StandbyLauncher(
     /**
      * Starts PostgreSQL as a standby that replays what arrives in its {@code pg_wal}. Blocks.
      *
+     * @param more     further configuration parameters
      * @param replayed receives the position each time the standby reaches the end of the available WAL
-     * @param readable receives the standby's address if it accepts read-only connections before its promotion
      */
-    PostgresProcess launch(
-            GenerationSpec spec, Recovery recovery, int port, Consumer<Lsn> replayed, Consumer<WriterAddress> readable)
-            throws IOException {
-        WriterAddress address = launcher.address(spec, port);
-        PostgresProcess server = launch(spec, recovery, port, Map.of(), replayed);
-        server.readable().thenRun(() -> readable.accept(address));
-        return server;
-    }
-
-    /** @param more further configuration parameters */
     PostgresProcess launch(
             GenerationSpec spec, Recovery recovery, int port, Map<String, String> more, Consumer<Lsn> replayed)
             throws IOException {
         Map<String, String> parameters = launcher.parameters(spec, recovery, port);
         parameters.putAll(more);
         parameters.put("wal_retrieve_retry_interval", WAL_POLL.toMillis() + "ms");
-        if (spec.failures() == 0) {
+        if (spec.failures() == 0 || spec.standby()) {
             // Gateways connect to a hot standby ahead of the handoff, so that clients need not wait for that.
+            // The agent of a database's standby asks it how far it has replayed.
             // A hot standby must allow as many connections as any writer before it.
             parameters.put("hot_standby", "on");
             addEarlierGenerations(spec, recovery);
@@ -109,7 +99,7 @@ record StandbyLauncher(
      *
      * @param followed where the standby began to follow
      * @param recovery where the old writer's WAL ends
-     * @param replayed the last position that the standby has logged
+     * @param hasAll   whether the standby has read all WAL up to that end
      * @throws IOException if the standby has followed another writer, or the rest of the WAL is unavailable
      */
     void takeOver(
@@ -117,8 +107,7 @@ record StandbyLauncher(
             Recovery followed,
             Recovery recovery,
             WalProvider.Following following,
-            Supplier<Lsn> replayed,
-            PostgresProcess server)
+            BooleanSupplier hasAll, PostgresProcess server)
             throws IOException, InterruptedException {
         if (recovery.parent() != followed.parent()) {
             throw new IOException("the candidate has followed another writer: expected=" + recovery.parent()
@@ -135,9 +124,10 @@ record StandbyLauncher(
             user.ownTree(pgWal);
         }
         // A promoted standby ends recovery where it finds no more WAL. If it were promoted too early, it could miss
-        // WAL that arrived just after its last check.
+        // WAL that arrived just after its last check. A database's standby can have a backlog, and its owner
+        // limits this wait by its progress.
         long limit = System.nanoTime() + REPLAY_WAIT.toNanos();
-        while (!replayed.get().equals(recovery.end()) && System.nanoTime() < limit) {
+        while (!hasAll.getAsBoolean() && (spec.standby() || System.nanoTime() < limit)) {
             TimeUnit.MILLISECONDS.sleep(1);
         }
         server.promote();

@@ -27,6 +27,7 @@ final class Startup {
     private final GenerationSpec spec;
     private final ComputeNode node;
     private final GenerationServer server;
+    private final Follower follower;
     private final LineageChunking chunking;
     private final Map<String, Duration> phases = new LinkedHashMap<>();
 
@@ -48,7 +49,8 @@ final class Startup {
     /** When recovery or the takeover began; before that, when the actor was created. */
     private Instant launchedAt;
 
-    Startup(GenerationContext context, GenerationServer server, LineageChunking chunking) {
+    Startup(GenerationContext context, GenerationServer server, Follower follower, LineageChunking chunking) {
+        this.follower = follower;
         this.chunking = chunking;
         this.context = context;
         this.spec = context.spec();
@@ -92,7 +94,7 @@ final class Startup {
                 .start(
                         Step.IMAGE,
                         () -> new StepResult.Provisioned(
-                                node.provisioner().provision(spec, node::freePort),
+                                spec.standby() ? node.provisioner().provision(spec, node::freePort, follower::holdSnapshot) : node.provisioner().provision(spec, node::freePort),
                                 Duration.between(began, node.clock().instant())));
     }
 
@@ -112,7 +114,8 @@ final class Startup {
 
     void fetchWalIfPossible() {
         if (dataFiles.isPresent() && recovery.isPresent()) {
-            Recovery target = recovery.get();
+            Recovery target = follower.includingSnapshot(recovery.get());
+            recoverTo(target);
             CompletableFuture<StepResult> written = dataFiles.get();
             Prefetch<Estate> state = shutdownState.orElseThrow();
             context.steps().run(Step.WAL, () -> node.files().fetchWal(spec, target, state, written));

@@ -10,6 +10,10 @@ enum Step {
     WAL,
     /** Starts PostgreSQL, if no server is held. */
     LAUNCH,
+    /** Asks a database's standby how far it has replayed, and moves its replication slots. */
+    POLL_REPLAY,
+    /** Renews the hold of a database's standby, and switches it to a newer snapshot. */
+    KEEP_SNAPSHOT,
     /** Promotes the standby. */
     TAKE_OVER,
     /** Checks where recovery has ended. */

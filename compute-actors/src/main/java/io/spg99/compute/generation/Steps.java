@@ -38,7 +38,11 @@ final class Steps {
 
     /** Starts a step that returns its own result. {@code work} must not touch the actor's mutable state. */
     CompletableFuture<StepResult> start(Step step, Callable<StepResult> work) {
-        BlockingStep<StepResult> started = BlockingStep.start(blocking, work);
+        return start(step, blocking, work);
+    }
+
+    private CompletableFuture<StepResult> start(Step step, Executor threads, Callable<StepResult> work) {
+        BlockingStep<StepResult> started = BlockingStep.start(threads, work);
         running.put(step, started);
         context.pipeToSelf(
                 started.done(),
@@ -54,8 +58,12 @@ final class Steps {
 
     /** Starts a step whose result is {@link StepResult.Done}. */
     CompletableFuture<StepResult> run(Step step, Work work) {
+        return run(step, blocking, work);
+    }
+
+    CompletableFuture<StepResult> run(Step step, Executor threads, Work work) {
         Instant began = clock.instant();
-        return start(step, () -> {
+        return start(step, threads, () -> {
             work.run();
             return new StepResult.Done(Duration.between(began, clock.instant()));
         });

@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -140,8 +139,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         /** What the last generation read; set before {@link #atStart} is. */
         volatile List<BlockRange> inherited = List.of();
 
-        /** False for a replica, which must not touch the pins and the prewarm list of the generation that it follows. */
+        /** False for a replica and a standby, which must not touch the writer's pins and prewarm list. */
         volatile boolean ofGeneration;
+
+        final WorkingSet workingSet = new WorkingSet();
 
         /** How often it was remembered what is hot. */
         final AtomicInteger remembered = new AtomicInteger();
@@ -287,9 +288,11 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     /** Makes a started cache that of a generation: it pins its snapshot, and leaves a prewarm list when it ends. */
     void assignToGeneration(Path pgdata) {
-        Cache cache = Objects.requireNonNull(caches.get(pgdata));
-        cache.ofGeneration = true;
-        threads.schedule(() -> hold(pgdata, cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
+        Cache cache = caches.get(pgdata);
+        if (cache != null) {
+            cache.ofGeneration = true;
+            threads.schedule(() -> hold(pgdata, cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
+        }
     }
 
     private BlockSource timed(BlockSource source) {
@@ -366,7 +369,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     /** See {@link StartFiles#advance}. Of one directory by one thread at a time. */
     void advance(Path pgdata, Lsn published, RunningTransactions running) throws IOException {
         Cache cache = caches.get(pgdata);
-        if (cache == null) {
+        if (cache == null || !cache.ofGeneration) {
             return;
         }
         Awaited awaited = cache.awaited;
@@ -475,6 +478,22 @@ public final class ReadThroughCaches implements AutoCloseable {
                 inherit(cache, cache.hot::newest);
                 fetchHot(cache);
             });
+        }
+    }
+
+    void shareWorkingSet(Path pgdata) {
+        Cache cache = caches.get(pgdata);
+        if (cache != null) {
+            threads.execute(() -> cache.workingSet
+                    .listIfChanged(cache.agent)
+                    .ifPresent(hot -> remember(cache, new HotBlocks.Remembered(used(cache).atStart(), hot))));
+        }
+    }
+
+    void fetchWorkingSet(Path pgdata) {
+        Cache cache = caches.get(pgdata);
+        if (cache != null) {
+            cache.workingSet.fetchIfChanged(cache.hot, cache.agent, threads);
         }
     }
 

@@ -226,6 +226,21 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
+    public void shareWorkingSet(Path pgdata) {
+        caches.ifPresent(running -> running.shareWorkingSet(pgdata));
+    }
+
+    @Override
+    public void fetchWorkingSet(Path pgdata) {
+        caches.ifPresent(running -> running.fetchWorkingSet(pgdata));
+    }
+
+    @Override
+    public void promoted(Path pgdata) {
+        caches.ifPresent(running -> running.assignToGeneration(pgdata));
+    }
+
+    @Override
     public Optional<ReadThroughFigures> cache(Path pgdata) {
         return caches.flatMap(running -> running.figures(pgdata));
     }

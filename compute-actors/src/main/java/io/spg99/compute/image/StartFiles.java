@@ -109,6 +109,15 @@ public interface StartFiles {
     /** Prewarms the standby over {@code pgdata} with the hot blocks of the writer it follows. Does not block. */
     void following(Path pgdata);
 
+    /** Like {@link #share}, with all blocks that the server uses. */
+    default void shareWorkingSet(Path pgdata) {}
+
+    /** Fetches the blocks of the newest prewarm list, unless that was done before. Does not block. */
+    default void fetchWorkingSet(Path pgdata) {}
+
+    /** The server whose snapshot {@link #chooseForReplica} has chosen is the writer now. Does not block. */
+    default void promoted(Path pgdata) {}
+
     /** What the cache of {@code pgdata} has done; empty if nothing of it is read through. */
     Optional<ReadThroughFigures> cache(Path pgdata);
 

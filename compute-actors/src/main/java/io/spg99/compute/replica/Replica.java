@@ -4,6 +4,7 @@ import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.capacity.NoRoomException;
 import io.spg99.compute.generation.BlockingStep;
 import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.generation.Follower;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.compute.generation.ReplicaServer;
 import io.spg99.compute.log.LogLine;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -54,10 +54,6 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
 
     /** The owner renews every second. The lease ends a replica whose Begun or Stop was lost between nodes. */
     private static final Duration LEASE = Duration.ofSeconds(30);
-
-    /** A slow or frozen replica must not take the threads that writers need. Each replica uses four at most. */
-    private static final Executor STEP_THREADS = Executors.newCachedThreadPool(
-            Thread.ofPlatform().name("replica-", 1).daemon().factory());
 
     public sealed interface Command {}
 
@@ -245,7 +241,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     private void runUnlessRunning(Step step, Callable<Command> work) {
         BlockingStep<Command> last = steps.get(step);
         if (last == null || last.done().isDone()) {
-            BlockingStep<Command> next = BlockingStep.start(STEP_THREADS, work);
+            BlockingStep<Command> next = BlockingStep.start(Follower.THREADS, work);
             steps.put(step, next);
             getContext()
                     .pipeToSelf(

@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  */
 public final class Keeper {
 
-    private static final String NAME = "spg99_keeper";
+    static final String NAME = "spg99_keeper";
 
     private static final int MAGIC = 0x1051CA1;
     private static final int VERSION = 5;

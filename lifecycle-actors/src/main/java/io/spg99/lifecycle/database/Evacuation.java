@@ -297,11 +297,11 @@ public final class Evacuation {
                 - shards.actors().keySet().stream().filter(this::stays).count();
     }
 
-    /** Returns this node's present and former databases that have a candidate which does not serve yet. */
+    /** Returns this node's present and former databases that have a handoff's candidate which does not serve yet. */
     private Set<String> withCandidate() {
         return states.all().stream()
                 .flatMap(state -> state.hosted().stream())
-                .filter(HostedRun::standby)
+                .filter(run -> run.standby() && !run.lasting())
                 .map(HostedRun::databaseId)
                 .filter(departed::contains)
                 .collect(Collectors.toCollection(HashSet::new));

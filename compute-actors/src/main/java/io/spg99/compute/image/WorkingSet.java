@@ -1,0 +1,110 @@
+package io.spg99.compute.image;
+
+import io.spg99.storage.pages.HotBlocks;
+import io.spg99.storage.readthrough.BlockRange;
+import io.spg99.storage.readthrough.ReadThrough;
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.thread.Blocking;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The blocks that a writer uses, as a prewarm list for its standby. Replay brings a standby only the blocks that
+ * change. One object serves one cache, and any thread may call it.
+ */
+final class WorkingSet {
+
+    private static final Logger LOG = LoggerFactory.getLogger(WorkingSet.class);
+
+    /** More ranges would not fit into a prewarm list. */
+    static final int MOST_RANGES = 80_000;
+
+    /** Joining ranges across a wider gap would fetch mostly blocks that nobody has read. */
+    private static final int WIDEST_GAP = 16;
+
+    private final AtomicBoolean fetching = new AtomicBoolean();
+
+    private volatile int listedHash;
+    private volatile Optional<String> fetchedKey = Optional.empty();
+
+    /** Returns the writer's blocks, unless they are the same as at the last call. */
+    Optional<List<BlockRange>> listIfChanged(ReadThrough agent) {
+        List<BlockRange> used = shorten(agent.used(mostBlocks(agent)));
+        int before = listedHash;
+        listedHash = used.hashCode();
+        return listedHash == before ? Optional.empty() : Optional.of(used);
+    }
+
+    /** Does not block. A fetch that still runs is not disturbed, and the next call repeats one that has failed. */
+    void fetchIfChanged(HotBlocks lists, ReadThrough agent, Executor blocking) {
+        if (!fetching.compareAndSet(false, true)) {
+            return;
+        }
+        Blocking.run(blocking, () -> fetch(lists, agent))
+                .thenCompose(fetched -> fetched)
+                .whenComplete((done, failure) -> {
+                    fetching.set(false);
+                    if (failure != null) {
+                        LOG.info("a standby cannot fetch the writer's blocks: reason={}", failure.toString());
+                    }
+                });
+    }
+
+    private CompletionStage<Void> fetch(HotBlocks lists, ReadThrough agent) throws IOException {
+        Optional<String> key = lists.newestKey();
+        if (key.equals(fetchedKey)) {
+            return CompletableFuture.allOf();
+        }
+        return agent.fetch(first(lists.read(key).hot(), mostBlocks(agent))).thenRun(() -> fetchedKey = key);
+    }
+
+    /** The rest of the cache is left to replay. */
+    private static int mostBlocks(ReadThrough agent) {
+        return Math.clamp(agent.limit() / RelationFile.BLOCK / 4 * 3, 0, Integer.MAX_VALUE);
+    }
+
+    /** Joins neighbours until the list is short enough, and drops what is still too much. */
+    static List<BlockRange> shorten(List<BlockRange> ranges) {
+        List<BlockRange> joined = ranges;
+        for (int gap = 1; joined.size() > MOST_RANGES && gap <= WIDEST_GAP; gap *= 2) {
+            joined = join(joined, gap);
+        }
+        return joined.subList(0, Math.min(joined.size(), MOST_RANGES));
+    }
+
+    private static List<BlockRange> join(List<BlockRange> ranges, int gap) {
+        List<BlockRange> joined = new ArrayList<>();
+        for (BlockRange next : ranges) {
+            BlockRange last = joined.isEmpty() ? next : joined.getLast();
+            if (!joined.isEmpty() && last.file().equals(next.file()) && next.first() <= last.first() + last.count() + gap) {
+                joined.removeLast();
+                joined.add(new BlockRange(last.file(), last.first(), next.first() + next.count() - last.first()));
+            } else {
+                joined.add(next);
+            }
+        }
+        return joined;
+    }
+
+    static List<BlockRange> first(List<BlockRange> ranges, int blocks) {
+        List<BlockRange> taken = new ArrayList<>();
+        int left = blocks;
+        for (BlockRange range : ranges) {
+            int count = Math.min(left, range.count());
+            if (count == 0) {
+                break;
+            }
+            taken.add(new BlockRange(range.file(), range.first(), count));
+            left -= count;
+        }
+        return taken;
+    }
+}

@@ -1,0 +1,61 @@
+package io.spg99.compute.slot;
+
+import io.spg99.storage.safekeeper.WriterNames;
+import io.spg99.storage.wal.Lsn;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Optional;
+
+/**
+ * Moves the physical slots of a database's standby, which would otherwise keep all WAL on its disk. A replica lets
+ * PostgreSQL invalidate them, but a standby needs them once it is the writer. One thread at a time may call it.
+ */
+public final class StandbySlots {
+
+    /** A logical slot is stored only when its creation has ended, and then needs the WAL from that creation's start. */
+    private static final long KEEPER_DISTANCE = 128 << 20;
+
+    private final boolean logical;
+
+    private Lsn handled = Lsn.ZERO;
+    private Lsn keeper = Lsn.ZERO;
+
+    public StandbySlots(boolean logical) {
+        this.logical = logical;
+    }
+
+    /**
+     * Blocks. Returns false if a stored slot needs WAL before the keeper. PostgreSQL refuses to read a segment that it
+     * has once removed, so the standby must then be replaced.
+     */
+    public boolean advance(Statement agent, Lsn replayed) throws SQLException {
+        if (replayed.equals(handled)) {
+            return true;
+        }
+        // Two Safekeepers have all WAL that a standby gets.
+        move(agent, WriterNames.QUORUM_SLOT, replayed);
+        if (logical) {
+            Lsn needed = oldestStored(agent).orElse(replayed);
+            if (needed.isBefore(keeper)) {
+                return false;
+            }
+            keeper = Lsn.max(keeper, Lsn.min(needed, new Lsn(Math.max(0, replayed.value() - KEEPER_DISTANCE))));
+            move(agent, Keeper.NAME, keeper);
+        }
+        handled = replayed;
+        return true;
+    }
+
+    private static Optional<Lsn> oldestStored(Statement agent) throws SQLException {
+        SlotSession session = new SlotSession(agent.getConnection());
+        return session.hasSchema()
+                ? session.stored().stream().map(SlotState::restart).reduce(Lsn::min)
+                : Optional.empty();
+    }
+
+    private static void move(Statement agent, String slot, Lsn to) throws SQLException {
+        agent.execute("""
+                SELECT pg_replication_slot_advance(slot_name, '%2$s') FROM pg_replication_slots
+                WHERE slot_name = '%1$s' AND restart_lsn < '%2$s'""".formatted(slot, to));
+    }
+}

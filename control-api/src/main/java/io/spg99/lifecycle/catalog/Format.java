@@ -29,7 +29,10 @@ public enum Format {
     /** A node without it would refuse the WAL of PostgreSQL 18, ignore a new database's build, and run no job. */
     V11(11, "reads-format-11", 17),
     /** A node without it would take a lineage that lacks its oldest generations for a different history. */
-    V12(12, "reads-format-12", 18);
+    V12(12, "reads-format-12", 18),
+
+    /** A node without it could not read the events of a standby, and would run one as the candidate of a handoff. */
+    V13(13, "reads-format-13", 19);
 
     private final int number;
     private final String role;

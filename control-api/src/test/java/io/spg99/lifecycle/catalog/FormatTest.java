@@ -29,8 +29,8 @@ class FormatTest {
                         "reads-format-8 15",
                         "reads-format-9 16",
                         "reads-format-11 17",
-                        "reads-format-12 18"),
-                Stream.of(3, 5, 6, 7, 8, 9, 11, 12)
+                        "reads-format-12 18", "reads-format-13 19"),
+                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());
@@ -80,7 +80,7 @@ class FormatTest {
     @Test
     void theTableHasEveryFormatThatASettingDeclares() {
         assertEquals(
-                List.of(Format.V5, Format.V7, Format.V8, Format.V11),
+                List.of(Format.V5, Format.V7, Format.V8, Format.V11, Format.V13),
                 Stream.of(DatabaseSetting.values())
                         .flatMap(setting -> setting.oldestFormat().stream())
                         .map(Format::numbered)

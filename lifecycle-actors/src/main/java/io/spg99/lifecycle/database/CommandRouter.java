@@ -63,6 +63,7 @@ import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
+import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.timeline.LagReporter;
@@ -70,6 +71,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EffectBuilder;
@@ -81,6 +83,8 @@ record CommandRouter(
         DatabaseParts parts,
         LagReporter lag,
         EffectFactories<DatabaseEvent, DatabaseState> effects) {
+
+    private static final String ACTOR_LOST = "the actor that owned the writer was lost";
 
     Effect<DatabaseEvent, DatabaseState> handle(DatabaseState state, Command command) {
         if (command instanceof Request request && !actor.openRequests().begin(request)) {
@@ -194,7 +198,10 @@ record CommandRouter(
                     parts.fullNode.reportUse(database);
                 });
             case Database.ClientWaits waits -> runNow(() -> parts.demand.onClientWaits(database, waits.client()));
-            case Move move -> runNow(() -> parts.moving.onMove(database, move));
+            case Move move -> runNow(() -> {
+ parts.standby.onMove(database, move);
+ parts.moving.onMove(database, move);
+});
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
             case Wake wake -> perform(database, parts.waking.onWake(database));
@@ -209,7 +216,7 @@ record CommandRouter(
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> performHandoff(database, parts.handoff.onTimer(database, elapsed.timer()));
             case GenerationTerminated dead ->
-                perform(database, parts.computeEvents.onTerminated(database, dead.generation()));
+                onGenerationTerminated(database, dead.generation());
             case PoolsTerminated dead -> runNow(() -> parts.pools.onTerminated(dead.dead()));
             case ReplicasTerminated dead ->
                 runNow(() -> {
@@ -221,7 +228,7 @@ record CommandRouter(
             case QuorumTerminated dead ->
                 perform(database, parts.storageEvents.onQuorumTerminated(database, dead.dead()));
             case Answered<?> answered -> onAnswered(database, answered);
-            case Projected projected -> perform(database, parts.projection.onProjected(database, projected.outcome()));
+            case Projected projected -> onProjected(database, projected.outcome());
             case Inspected inspected -> runNow(() -> parts.status.onInspected(database, inspected));
             case DeleteInspected inspected -> perform(database, parts.deletions.onInspected(database, inspected));
             case DeletionReserved reserved -> perform(database, parts.deletions.onReserved(database, reserved));
@@ -275,6 +282,9 @@ record CommandRouter(
         if (database.lifecycle() == Lifecycle.READY) {
             parts.demand.markLostWithActor(database.generation());
         }
+        if (parts.standby.adopt(database)) {
+            return perform(database, parts.failover.resolve(database, parts.handoff.takeOver(database, ACTOR_LOST))).thenUnstashAll();
+        }
         return switch (database.lifecycle()) {
             case CREATING -> {
                 parts.creation.resume(database);
@@ -289,7 +299,7 @@ record CommandRouter(
                                 database,
                                 "the node that ran the database was lost",
                                 parts.stopping.generationEnded(
-                                        database, false, "the actor that owned the writer was lost"))
+                                        database, false, ACTOR_LOST))
                         .thenRun((DatabaseState state) -> parts.stopping.onStopped())
                         .thenUnstashAll();
             case ABSENT, STOPPED, ERROR, DELETED -> {
@@ -346,7 +356,19 @@ record CommandRouter(
         parts.checkpoints.before(database, locate.moment(), state -> parts.questions.onLocate(state, locate));
     }
 
+    private Effect<DatabaseEvent, DatabaseState> onProjected(Existing database, Outcome<Done> outcome) {
+        parts.standby.onProjected(outcome);
+        return perform(database, parts.projection.onProjected(database, outcome));
+    }
+
+    private Effect<DatabaseEvent, DatabaseState> onGenerationTerminated(Existing database, int generation) {
+        return perform(database, parts.standby.keeps(generation) ? parts.standby.onEnded("its actor stopped unexpectedly") : parts.computeEvents.onTerminated(database, generation));
+    }
+
     private Effect<DatabaseEvent, DatabaseState> onGenerationEvent(Existing database, GenerationEvent event) {
+        if (parts.standby.keeps(event.generation())) {
+            return perform(database, parts.standby.onEvent(database, event));
+        }
         if (event instanceof GenerationEvent.Jobs report) {
             return runNow(() -> parts.computes
                     .ref(report.generation())
@@ -412,7 +434,9 @@ record CommandRouter(
             case JOBS_ON -> perform(database, Step.act(() -> parts.jobs.onDue(actor.now())));
             case JOB_WAKE -> perform(database, Step.NOTHING);
             case JOB_WAKE_HELD -> perform(database, Step.act(parts.jobs::releaseWake));
-            case PROJECT -> runNow(() -> parts.projection.project(database));
+            case STANDBY -> perform(database, parts.standby.onTimer(database));
+ case STANDBY_START -> perform(database, parts.standby.onStartDue(database));
+ case PROJECT -> runNow(() -> parts.projection.project(database));
         };
     }
 
@@ -438,6 +462,7 @@ record CommandRouter(
             lag.update(database, parts.storage);
             parts.replicas.update(database);
             parts.jobs.proceed(database);
+ parts.standby.proceed(database);
             parts.projection.removeEndedTrouble(database);
             return effects.none();
         }
@@ -445,6 +470,7 @@ record CommandRouter(
                 .thenRun((DatabaseState state) -> {
                     step.then().accept((Existing) state);
                     parts.jobs.proceed((Existing) state);
+ parts.standby.proceed((Existing) state);
                     parts.projection.removeEndedTrouble((Existing) state);
                 });
     }

@@ -62,6 +62,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * <p>After a restart the actor continues from its journal. It resumes a creation or deletion, and treats a writer as
  * lost: that writer died with the actor, or cannot reach a quorum once the next generation has its promises. If the
  * previous incarnation stopped its writer for a handoff and the candidate still runs, this one promotes the candidate.
+ * It promotes a standby that still runs in the same way.
  *
  * <pre>
  * wake    GenerationStarting(g) -> generation spawned, quorum Prepare(g) -> Recover -> Accepting -> quorum Follow(g)
@@ -392,7 +393,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void onPreRestart(DatabaseState state) {
         lag.clear();
         router.parts().jobs.releaseWake();
-        actor.openRequests().takeBegun().forEach(request -> router.answerAtOnce(state, request));
+ router.parts().standby.forgetMetrics();
+ actor.openRequests().takeBegun().forEach(request -> router.answerAtOnce(state, request));
         recovered = false;
     }
 
@@ -400,7 +402,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void onPostStop(DatabaseState state) {
         lag.clear();
         router.parts().jobs.releaseWake();
-        if (recovered) {
+ router.parts().standby.forgetMetrics();
+ if (recovered) {
             actor.openRequests().takeAll().forEach(request -> router.answerAtOnce(state, request));
         }
     }

@@ -29,6 +29,7 @@ import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.scaling.MoveRequest;
 import io.spg99.lifecycle.database.scaling.Moving;
 import io.spg99.lifecycle.database.slot.SlotsChild;
+import io.spg99.lifecycle.database.standby.StandbyKeeper;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.status.StateChangePublisher;
@@ -69,6 +70,7 @@ final class DatabaseParts {
     final Passivation passivation;
     final Stopping stopping;
     final Failover failover;
+    final StandbyKeeper standby;
     final Waking waking;
     final FullNode fullNode;
     final JobScheduler jobs;
@@ -127,6 +129,7 @@ final class DatabaseParts {
                 maintenance,
                 meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
+ standby = new StandbyKeeper(actor, computes, demand, storage, handoff, stopping, status, projection);
         creation = new Creation(actor, requests, quorum, pools, status, stopping, demand);
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
         TimelineDisposal disposal = new TimelineDisposal(actor);

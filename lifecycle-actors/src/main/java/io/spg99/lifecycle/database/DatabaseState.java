@@ -32,7 +32,9 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
+import io.spg99.lifecycle.database.event.DatabaseEvent.StandbyStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TakeoverStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
@@ -277,9 +279,14 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     || !GenerationSpec.hasLibraries(configured, wanted.libraries());
         }
 
-        /** Larger than that of any generation before, candidates included. */
+        /** Larger than that of any generation before, candidates and standbys included. */
         public int nextGeneration() {
-            return Math.max(generation, scaling().candidate()) + 1;
+            return Math.max(lastWriting(), scaling().standby()) + 1;
+        }
+
+        /** Returns the highest generation that may have written. A standby counts only from its takeover on. */
+        public int lastWriting() {
+            return Math.max(generation, scaling().candidate());
         }
 
         /** Where the timeline begins; empty until that was decided. */
@@ -363,7 +370,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         }
 
         private Existing switched(WriterSwitched event) {
-            Profile profile = scaling().preparing().orElse(chosenProfile());
+            Profile profile = scaling().preparing().orElse(runningProfile());
             return with(draft -> {
                         draft.generation = event.generation();
                         draft.serves(event.writer(), event.configured());
@@ -587,6 +594,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case WriterSwitched e -> database.switched(e);
             case HandoffCompleted e -> database;
             case CooldownEnded e -> database;
+            case StandbyStarted e -> database.with(database.scaling().withStandby(e.generation()));
+            case TakeoverStarted e -> database.with(database.scaling().takingOver());
             case GenerationReady e -> database.ready(e);
             case GenerationFailed e -> database.failed(database.failures() + 1, e.reason());
             case WakeFailed e -> database.failed(0, e.reason());

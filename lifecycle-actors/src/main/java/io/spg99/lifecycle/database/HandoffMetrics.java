@@ -6,7 +6,11 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Measures handoffs: {@code spg99_handoff_seconds} by phase, {@code spg99_handoffs_total} by outcome. */
-public record HandoffMetrics(MeterRegistry meters) {
+public record HandoffMetrics(MeterRegistry meters, StandbyMetrics standbys) {
+
+    public HandoffMetrics(MeterRegistry meters) {
+        this(meters, new StandbyMetrics(meters));
+    }
 
     static final String PHASES = "spg99.handoff";
     static final String OUTCOMES = "spg99.handoffs";

@@ -19,6 +19,7 @@ import java.time.Duration;
  * @param retryMax           longest such wait
  * @param maxFailures        candidates in a row that failed before a person must look
  * @param cooldown           time after a switch in which nothing moves
+ * @param takeoverStall      how long a standby may make no progress in a takeover; an ordinary start then follows
  */
 public record HandoffTimings(
         Duration prepareLimit,
@@ -32,7 +33,12 @@ public record HandoffTimings(
         Duration retryMin,
         Duration retryMax,
         int maxFailures,
-        Duration cooldown) {
+        Duration cooldown, Duration takeoverStall) {
+
+    /** A released constructor, from before standbys. */
+    public HandoffTimings(Duration prepareLimit, long lagLimitBytes, Duration answerLimit, Duration longestTransaction, Duration drainLimit, Duration freezeLimit, Duration stopLimit, Duration switchLimit, Duration retryMin, Duration retryMax, int maxFailures, Duration cooldown) {
+        this(prepareLimit, lagLimitBytes, answerLimit, longestTransaction, drainLimit, freezeLimit, stopLimit, switchLimit, retryMin, retryMax, maxFailures, cooldown, switchLimit);
+    }
 
     /** Reads {@code spg99.lifecycle.handoff}. */
     public static HandoffTimings from(Config root) {
@@ -49,7 +55,7 @@ public record HandoffTimings(
                 config.getDuration("retry-min"),
                 config.getDuration("retry-max"),
                 config.getInt("max-failures"),
-                config.getDuration("cooldown"));
+                config.getDuration("cooldown"), config.getDuration("takeover-stall"));
     }
 
     /** Returns the pause after {@code tries} attempts in a row, counted from 1. */

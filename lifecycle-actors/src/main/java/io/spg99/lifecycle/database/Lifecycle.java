@@ -28,7 +28,9 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
+import io.spg99.lifecycle.database.event.DatabaseEvent.StandbyStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TakeoverStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
@@ -111,7 +113,9 @@ public enum Lifecycle {
                     keeps(CandidateStarting.class, READY),
                     keeps(WriterSwitched.class, READY),
                     keeps(HandoffCompleted.class, READY),
-                    keeps(CooldownEnded.class, READY))
+                    keeps(CooldownEnded.class, READY),
+ keeps(StandbyStarted.class, READY),
+ keeps(TakeoverStarted.class, READY))
             .flatMap(rows -> rows)
             .toList();
 

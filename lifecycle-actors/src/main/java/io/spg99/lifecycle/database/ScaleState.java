@@ -16,6 +16,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TakeoverStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterStopping;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterSwitched;
 import java.util.List;
@@ -44,7 +45,9 @@ public enum ScaleState {
     /** No further handoff starts for a while. */
     COOLDOWN,
     /** Several attempts have failed for a lasting reason. The old writer keeps serving. */
-    FAILED;
+    FAILED,
+    /** The writer is lost, and its standby is promoted as in {@link #STARTING_NEW}. Users see {@link #STEADY}. */
+    TAKING_OVER;
 
     /** One row: in state {@code from}, {@code event} leads to {@code to}. */
     record Row(ScaleState from, Class<? extends DatabaseEvent> event, ScaleState to) {}
@@ -67,7 +70,12 @@ public enum ScaleState {
             new Row(STOPPING_OLD, CandidateStarting.class, STARTING_NEW),
             new Row(STARTING_NEW, WriterSwitched.class, SWITCHING),
             new Row(SWITCHING, HandoffCompleted.class, COOLDOWN),
-            new Row(COOLDOWN, CooldownEnded.class, STEADY));
+            new Row(COOLDOWN, CooldownEnded.class, STEADY),
+            new Row(STEADY, TakeoverStarted.class, TAKING_OVER),
+            new Row(COOLDOWN, TakeoverStarted.class, TAKING_OVER),
+            new Row(FAILED, TakeoverStarted.class, TAKING_OVER),
+            new Row(TAKING_OVER, TakeoverStarted.class, TAKING_OVER),
+            new Row(TAKING_OVER, WriterSwitched.class, STEADY));
 
     /** Events that end the writer or start one without a handoff. They end any handoff in progress. */
     private static final Set<Class<? extends DatabaseEvent>> ENDS =
@@ -92,7 +100,17 @@ public enum ScaleState {
 
     /** Returns true if the old writer may have stopped, so that the handoff cannot return to it. */
     public boolean pastTheWriter() {
-        return this == STOPPING_OLD || this == STARTING_NEW || this == SWITCHING;
+        return this == STOPPING_OLD || this == STARTING_NEW || this == SWITCHING || this == TAKING_OVER;
+    }
+
+    /** Returns true while a candidate gets its promises and is promoted. */
+    public boolean promotes() {
+        return this == STARTING_NEW || this == TAKING_OVER;
+    }
+
+    /** Returns the state that users see. A takeover changes no profile, and is no long operation. */
+    public ScaleState shown() {
+        return this == TAKING_OVER ? STEADY : this;
     }
 
     /** Returns true if a candidate exists beside the writer. */

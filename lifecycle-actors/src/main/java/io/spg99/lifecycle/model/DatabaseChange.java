@@ -9,7 +9,8 @@ import java.util.Optional;
 /**
  * One step in the life of a database, as followers of {@code /v2/events} see it.
  *
- * @param kind     {@code state} or {@code scale_state}: the field that has changed; or {@code slot}, {@code loss} or {@code job}
+ * @param kind     {@code state} or {@code scale_state}: the field that has changed; or {@code slot}, {@code loss},
+ *                 {@code job} or {@code takeover}
  * @param tenant   name of the owner
  * @param from, to values of that field before and after
  * @param operationId the long operation of which this is a step

@@ -139,6 +139,8 @@ public final class Samples {
             new WriterSwitched(3, WRITER, 1, AT),
             new HandoffCompleted(AT),
             new CooldownEnded(AT),
+ new DatabaseEvent.StandbyStarted(4, AT),
+ new DatabaseEvent.TakeoverStarted("out of luck", AT),
             new TimelineBegun(TIMELINE.value(), 1, Optional.of(Lsn.parse("0/4000000")), Optional.of(AT), MEASURES, AT),
             new RestoreStarted(RESTORED.timeline().timeline().value(), new Copy(SOURCE, true), AT),
             new RestoreFailed("out of luck", AT),

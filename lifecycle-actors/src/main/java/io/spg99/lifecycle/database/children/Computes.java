@@ -23,13 +23,20 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /**
- * The generation children of a Database actor: the writer, and during a handoff the candidate that will replace it. A
+ * The generation children of a Database actor: the writer, and the candidate that can replace it: that of a handoff,
+ * or else the database's standby. A
  * command for a child that does not exist is dropped.
  */
 public final class Computes {
 
     /** @param libraries those that it was started with; empty if an earlier incarnation has started it */
     private record Child(int generation, ActorRef<GenerationCommand> ref, Optional<List<String>> libraries) {}
+
+    private enum Role {
+        WRITER,
+        CANDIDATE,
+        STANDBY
+    }
 
     private final DatabaseContext actor;
     private final ChildSpawner spawner;
@@ -57,7 +64,7 @@ public final class Computes {
     /** @param wantedSince since when a client has been waiting for the writer */
     public void spawnWriterIfAbsent(Existing database, int generation, Optional<Instant> wantedSince) {
         if (writer.isEmpty()) {
-            writer = Optional.of(spawn(database, generation, OptionalInt.empty(), database.failures(), wantedSince));
+            writer = Optional.of(spawn(database, generation, Role.WRITER, database.failures(), wantedSince));
             killReason = Optional.empty();
         }
     }
@@ -191,13 +198,18 @@ public final class Computes {
     // ---- the candidate ------------------------------------------------------------------------------------------
 
     /**
-     * Spawns a standby of the current writer. No client waits for its start, because that writer still serves.
+     * Spawns the candidate of a handoff, in place of any standby. No client waits for it, because the writer still serves.
      *
      * @param failures the number of candidates that have failed before this one
      */
     public void spawnCandidate(Existing database, int generation, int failures) {
-        candidate = Optional.of(
-                spawn(database, generation, OptionalInt.of(database.generation()), failures, Optional.empty()));
+        abandonCandidate();
+        candidate = Optional.of(spawn(database, generation, Role.CANDIDATE, failures, Optional.empty()));
+    }
+
+    /** Spawns a candidate with the writer's profile, which follows until the writer is lost. */
+    public void spawnStandby(Existing database, int generation, int failures) {
+        candidate = Optional.of(spawn(database, generation, Role.STANDBY, failures, Optional.empty()));
     }
 
     /** Takes over the candidate that the actor's previous incarnation left behind. Returns false if there is none. */
@@ -235,9 +247,9 @@ public final class Computes {
         markReady();
     }
 
-    /** @param follows for a candidate, the generation of the writer that it follows */
+    
     private Child spawn(
-            Existing database, int generation, OptionalInt follows, int failures, Optional<Instant> wantedSince) {
+            Existing database, int generation, Role role, int failures, Optional<Instant> wantedSince) {
         DatabaseSpec spec = database.spec();
         Base base = database.made();
         GenerationSpec start = new GenerationSpec(
@@ -248,16 +260,15 @@ public final class Computes {
                 base.timeline(),
                 generation,
                 database.configured(),
-                actor.services().profiles().apply(database.chosenProfile()),
-                follows,
+                actor.services().profiles().apply(role == Role.STANDBY ? database.runningProfile() : database.chosenProfile()),
+ role == Role.WRITER ? OptionalInt.empty() : OptionalInt.of(database.generation()),
                 failures,
                 wantedSince,
-                database.nextGeneration() - 1,
+                database.lastWriting(),
                 Optional.of(spec.tenant()),
                 spec.tunables().readers().logicalReplication(),
                 writeLimits(spec.tunables().limits()),
-                IcuLocale.of(spec),
-                spec.tunables().libraries());
+                IcuLocale.of(spec), spec.tunables().libraries(), role == Role.STANDBY);
         // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
         actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
         return spawn(generation, actor.services().generation().apply(start, events), Optional.of(start.libraries()));

@@ -15,6 +15,7 @@ import io.spg99.lifecycle.database.InternalMessage.PoolsTerminated;
 import io.spg99.lifecycle.database.InternalMessage.Queue;
 import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.message.Timer;
@@ -104,7 +105,7 @@ public final class PoolsChild {
 
     /** Lets Gateways use the candidate of a handoff. */
     public void admitCandidate(Existing database, WriterAddress candidate) {
-        Profile profile = database.scaling().preparing().orElse(database.chosenProfile());
+        Profile profile = database.scaling().preparing().orElse(database.runningProfile());
         admit(database, database.scaling().candidate(), profile, candidate);
     }
 
@@ -291,6 +292,9 @@ public final class PoolsChild {
 
     /** No number is used twice, so all generations before the newest have ended. If none runs, the newest has too. */
     private static int lastEnded(Existing database) {
+        if (database.scaleState() == ScaleState.TAKING_OVER) {
+            return database.generation();
+        }
         return switch (database.lifecycle()) {
             case BOOTING, READY, STOPPING -> database.generation() - 1;
             case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> database.generation();

@@ -29,6 +29,7 @@ import java.util.Optional;
  * ProfileChosen HandoffStarted FreezeStarted DrainStarted WriterStopping CandidateStarting WriterSwitched
  *     HandoffCompleted CooldownEnded                          a change of profile
  *     HandoffPostponed, HandoffAbandoned, HandoffFailed       before WriterStopping: the writer serves on
+ * StandbyStarted+ TakeoverStarted WriterSwitched              a standby, and its promotion after the writer was lost
  * RestoreStarted TimelineReplaced TimelineCreated             a restore; a recovery has no RestoreStarted
  *     RestoreFailed, FormerTimelineDeleted
  * RestorePointSet+ RestorePointRemoved FormerTimelineDeleted  a restore point
@@ -167,6 +168,12 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record HandoffCompleted(Instant at) implements DatabaseEvent {}
 
     record CooldownEnded(Instant at) implements DatabaseEvent {}
+
+    /** A standby is started; {@code generation} is larger than any before. It is promised only at a takeover. */
+    record StandbyStarted(int generation, Instant at) implements DatabaseEvent {}
+
+    /** The writer is lost, for {@code reason}. The last standby is the candidate now, as after {@link CandidateStarting}. */
+    record TakeoverStarted(String reason, Instant at) implements DatabaseEvent {}
 
     /**
      * Precedes {@link BaseMade} for a branch, and for any database that is created after a recovery from the bucket.

@@ -118,8 +118,12 @@ public final class JobScheduler {
             if (event instanceof DatabaseEvent.StoppingStarted stop) {
                 onStopping(stop.cause());
             } else if (event instanceof DatabaseEvent.GenerationEnded ended) {
-                onWriterEnded(after, ended);
-            } else if (event instanceof DatabaseEvent.TimelineReplaced replaced) {
+                // The candidate of a handoff may have served too.
+ onWriterEnded(after.nextGeneration() - 1, ended.orderly());
+ demand.clearOnlyJobs();
+            } else if (event instanceof DatabaseEvent.TakeoverStarted) {
+ onWriterEnded(after.generation(), false);
+ } else if (event instanceof DatabaseEvent.TimelineReplaced replaced) {
                 time.onWriterEnded(replaced.lastGeneration(), false);
             } else if (event instanceof DatabaseEvent.WakeFailed) {
                 wake.release();
@@ -165,11 +169,9 @@ public final class JobScheduler {
     }
 
     /** The jobs of a lost writer do not wait for the catalog's next round. */
-    private void onWriterEnded(Existing database, DatabaseEvent.GenerationEnded ended) {
-        // The candidate of a handoff may have served too.
-        time.onWriterEnded(
-                database.nextGeneration() - 1, ended.orderly() && running().isEmpty() && !awaitsAnswer);
-        if (!ended.orderly() && !causes().isEmpty()) {
+    private void onWriterEnded(int generation, boolean orderly) {
+ time.onWriterEnded(generation, orderly && running().isEmpty() && !awaitsAnswer);
+        if (!orderly && !causes().isEmpty()) {
             markDue(actor.now());
         }
         last = Optional.empty();
@@ -177,7 +179,6 @@ public final class JobScheduler {
         actor.timers().cancel(Timer.JOBS);
         wake.release();
         demand.onJobs(List.of());
-        demand.clearOnlyJobs();
     }
 
     /** @param writer the sender, which can be a candidate that has just taken over */

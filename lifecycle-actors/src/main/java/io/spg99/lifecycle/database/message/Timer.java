@@ -62,6 +62,10 @@ public enum Timer {
     JOB_WAKE,
     /** The wake for a job has held up those of other databases for long enough. */
     JOB_WAKE_HELD,
+    /** The pause before the next standby has ended, or the running one is to be checked. */
+    STANDBY,
+    /** The catalog has answered, so the journal is likely to take the number of the next standby at once. */
+    STANDBY_START,
     /** A failed write to the catalog is due again. */
     PROJECT
 }

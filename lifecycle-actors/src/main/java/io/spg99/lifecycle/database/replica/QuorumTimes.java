@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /** Remembers when the quorum reached each position, so that one node's clock measures the lag of all replicas. */
-final class QuorumTimes {
+public final class QuorumTimes {
 
     /** At ten positions a second, lags of more than half an hour count as half an hour. */
     private static final int MOST_POSITIONS = 18_000;
@@ -16,7 +16,7 @@ final class QuorumTimes {
     private final NavigableMap<Lsn, Instant> reached = new TreeMap<>();
     private Lsn end = Lsn.ZERO;
 
-    void add(Lsn position, Instant now) {
+    public void add(Lsn position, Instant now) {
         if (position.isAfter(end)) {
             end = position;
             reached.put(position, now);
@@ -31,12 +31,12 @@ final class QuorumTimes {
     }
 
     /** Returns for how long the quorum has had WAL beyond {@code position}. */
-    Duration lagOf(Lsn position, Instant now) {
+    public Duration lagOf(Lsn position, Instant now) {
         Map.Entry<Lsn, Instant> next = reached.higherEntry(position);
         return next == null || next.getValue().isAfter(now) ? Duration.ZERO : Duration.between(next.getValue(), now);
     }
 
-    void forgetUpTo(Lsn position) {
+    public void forgetUpTo(Lsn position) {
         reached.headMap(position, true).clear();
     }
 }

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database.routing;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
@@ -119,7 +118,7 @@ public record StorageEventHandler(
         if (boot.needsQuorum()) {
             return Step.act(() -> boot.kill("the actor of the WAL quorum failed during the start"));
         }
-        if (database.scaleState() == ScaleState.STARTING_NEW) {
+        if (database.scaleState().promotes()) {
             return failover.resolve(
                     database, new Step.Lost("the actor of the WAL quorum failed while the candidate took over"));
         }

@@ -28,6 +28,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffCompleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TakeoverStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterStopping;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterSwitched;
 import io.spg99.lifecycle.database.message.HandoffTimer;
@@ -70,6 +71,9 @@ import java.util.OptionalInt;
  * STARTING_NEW  Configured                          pools: WriterReady; commits wait for the Safekeepers anyway
  * STARTING_NEW  Following too                       WriterSwitched; HandoffCompleted
  * COOLDOWN      its time is over                    CooldownEnded
+ * no handoff    the writer is lost, with a standby  TakeoverStarted; pools: WriterGone; quorum: Prepare
+ * TAKING_OVER   as in STARTING_NEW                  the same, up to WriterSwitched
+ * TAKING_OVER   the standby stalls or is too slow   as if it were lost too: the next generation boots
  * before STOPPING_OLD  the candidate is lost        HandoffAbandoned; again after a while; HandoffFailed after too many
  * from STOPPING_OLD on anything goes wrong          as if the writer were lost: the next generation boots
  * </pre>
@@ -90,6 +94,9 @@ public final class Handoff {
         /** The old writer has stopped. */
         DONE
     }
+
+    /** @param recovery the estimated time of an ordinary start */
+    private record Offer(int standby, Duration recovery) {}
 
     private final DatabaseContext actor;
     private final Computes computes;
@@ -156,6 +163,12 @@ public final class Handoff {
 
     private Departure departure = Departure.NONE;
 
+    /** The last standby that has caught up. It may have ended since. */
+    private Optional<Offer> offer = Optional.empty();
+
+    /** Present while a standby takes over. */
+    private Optional<Takeover> takeover = Optional.empty();
+
     /** A scheduled job that the writer is running or claiming. */
     private Optional<String> job = Optional.empty();
 
@@ -190,6 +203,7 @@ public final class Handoff {
         }
         departure = Departure.NONE;
         forMove = false;
+        takeover = Optional.empty();
         waitsForJobs = Optional.empty();
         gapEnd = Instant.MIN;
         room.forget();
@@ -245,7 +259,7 @@ public final class Handoff {
             case SWITCHING -> complete();
             case COOLDOWN ->
                 move.isFor(database.generation()) || database.needsOtherServer() ? endCooldown() : Step.NOTHING;
-            case DRAINING, STOPPING_OLD, STARTING_NEW, FAILED -> Step.NOTHING;
+            case DRAINING, STOPPING_OLD, STARTING_NEW, FAILED, TAKING_OVER -> Step.NOTHING;
         };
     }
 
@@ -334,6 +348,9 @@ public final class Handoff {
     }
 
     public Step onFollowed(Existing database, GenerationEvent.Followed followed) {
+        if (takeover.isPresent()) {
+            return onReplayed(takeover.get(), followed.replayed());
+        }
         if (forMove && database.scaleState() == ScaleState.PREPARING) {
             if (!move.isFor(database.generation())) {
                 return abandon(MOVE_CANCELLED, Duration.ZERO);
@@ -535,6 +552,7 @@ public final class Handoff {
         return switch (database.scaleState()) {
             case PREPARING, FREEZING, DRAINING -> failed("the candidate failed: " + reason);
             case STOPPING_OLD, STARTING_NEW -> lost("the candidate failed: " + reason);
+            case TAKING_OVER -> lost("the standby has ended: " + reason);
             case STEADY, SWITCHING, COOLDOWN, FAILED -> Step.NOTHING;
         };
     }
@@ -556,8 +574,55 @@ public final class Handoff {
     }
 
     private Step lost(String reason) {
-        metrics.ended("lost");
+        if (takeover.isEmpty()) {
+            metrics.ended("lost");
+        }
         return new Step.Lost(reason);
+    }
+
+    /** Returns why the database has no writer after this {@link Step.Lost}. It must precede {@link #cancel}. */
+    public String onLost(Step.Lost lost) {
+        if (takeover.isEmpty()) {
+            return "handoff: " + lost.reason();
+        }
+        metrics.standbys().takeoverEnded(false);
+        return takeover.get().reason() + "; the takeover failed: " + lost.reason();
+    }
+
+    // ---- a standby takes over ------------------------------------------------------------------------------------
+
+    /**
+     * Says that the candidate is a standby that has caught up.
+     *
+     * @param recovery the estimated time of an ordinary start
+     */
+    public void offerStandby(int generation, Duration recovery) {
+        offer = Optional.of(new Offer(generation, recovery));
+    }
+
+    public boolean hasStandby() {
+        return offer.filter(last -> computes.isCandidate(last.standby())).isPresent();
+    }
+
+    /** Runs the last steps of a handoff with the standby. The promises fence the writer, in case it still runs. */
+    public Step takeOver(Existing database, String reason) {
+        Offer standby = offer.orElseThrow();
+        offer = Optional.empty();
+        reset();
+        phases.clear();
+        mark = actor.now();
+        frozenSince = mark;
+        takeover = Optional.of(new Takeover(reason, timings.takeoverStall(), standby.recovery()));
+        pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+        return askForPromises(database, standby.standby(), "writer lost: " + reason, new TakeoverStarted(reason, actor.now()));
+    }
+
+    private Step onReplayed(Takeover running, Lsn replayed) {
+        return switch (running.onReplayed(replayed, actor.now())) {
+            case UNCHANGED -> Step.NOTHING;
+            case PROGRESSES -> Step.act(() -> actor.timers().start(HandoffTimer.SWITCH, timings.takeoverStall()));
+            case TOO_SLOW -> lost("the standby is so far behind that an ordinary start is faster");
+        };
     }
 
     // ---- the switch ----------------------------------------------------------------------------------------------
@@ -573,13 +638,14 @@ public final class Handoff {
             return Step.act(() -> actor.tellSelf(Database.Leave.INSTANCE));
         }
         phase("stop");
+        return askForPromises(database, database.scaling().candidate(), "the old writer has flushed its WAL to the quorum or has stopped", new CandidateStarting(actor.now()));
+    }
+
+    /** The number was persisted when the candidate was started, so the request need not wait for the journal. */
+    private Step askForPromises(Existing database, int candidate, String reason, DatabaseEvent event) {
         awaitsQuorum = true;
-        // The candidate's number was persisted when the handoff began.
-        quorum.prepare(database, database.scaling().candidate());
-        return Step.go(
-                "the old writer has flushed its WAL to the quorum or has stopped",
-                state -> actor.timers().start(HandoffTimer.SWITCH, timings.switchLimit()),
-                new CandidateStarting(actor.now()));
+        quorum.prepare(database, candidate);
+        return Step.go(reason, state -> actor.timers().start(HandoffTimer.SWITCH, timings.switchLimit()), event);
     }
 
     /** Returns true if the quorum's next answer is for {@link #onQuorum}. */
@@ -588,11 +654,15 @@ public final class Handoff {
     }
 
     public Step onQuorum(Existing database, Outcome<?> outcome) {
-        if (database.scaleState() != ScaleState.STARTING_NEW) {
+ if (!database.scaleState().promotes()) {
             return Step.NOTHING;
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Prepared prepared) {
             phase("promise");
+            takeover.ifPresent(running -> {
+                running.onPromised(prepared.end());
+                actor.timers().start(HandoffTimer.SWITCH, timings.takeoverStall());
+            });
             return Step.act(() -> computes.tellCandidate(new GenerationCommand.TakeOver(
                     new Recovery(prepared.history(), prepared.end(), prepared.sources()))));
         }
@@ -605,19 +675,26 @@ public final class Handoff {
     }
 
     public Step onAccepting(Existing database, GenerationEvent.Accepting event) {
-        if (database.scaleState() != ScaleState.STARTING_NEW) {
+ if (!database.scaleState().promotes()) {
             return Step.NOTHING;
         }
         phase("take_over");
+        takeover.ifPresent(running -> {
+            running.onPromoted();
+            actor.timers().start(HandoffTimer.SWITCH, timings.switchLimit());
+        });
         accepting = Optional.of(event.writer());
         return Step.act(() -> {
-            pools.announce(database.scaling().candidate(), event.writer());
+            // A login ahead of time would find the roles as they were.
+            if (!event.changesRoles()) {
+pools.announce(database.scaling().candidate(), event.writer());
+}
             quorum.followCandidate(database, event.writer());
         });
     }
 
     public Step onConfigured(Existing database, GenerationEvent.Configured event) {
-        if (database.scaleState() != ScaleState.STARTING_NEW) {
+ if (!database.scaleState().promotes()) {
             return Step.NOTHING;
         }
         configured = OptionalInt.of(event.version());
@@ -634,16 +711,20 @@ public final class Handoff {
             return Step.NOTHING;
         }
         awaitsQuorum = false;
-        return Step.go(
-                "the candidate is configured and the Safekeepers stream its WAL",
+        boolean tookOver = takeover.isPresent();
+        return Step.go(takeover.map(done -> "the standby has taken over, because the writer was lost: " + done.reason()).orElse("the candidate is configured and the Safekeepers stream its WAL"),
                 state -> {
                     actor.timers().cancel(HandoffTimer.SWITCH);
                     computes.promoteCandidate();
                     phase("switch");
-                    metrics.completed(phases);
+                    if (tookOver) {
+ metrics.standbys().takeoverEnded(true);
+ takeover = Optional.empty();
+ } else {
+ metrics.completed(phases); 
+}
                     actor.log()
-                            .info("handoff: generation=%d profile=%s %s"
-                                    .formatted(state.generation(), state.runningProfile(), describe(phases)));
+                            .info("%s: generation=%d profile=%s %s".formatted(tookOver ? "takeover" : "handoff", state.generation(), state.runningProfile(), describe(phases)));
                     lineage = Optional.empty();
                     failures = 0;
                     actor.tellSelf(Proceed.INSTANCE);
@@ -700,11 +781,15 @@ public final class Handoff {
                 yield onWriterEnded(database);
             }
             case SWITCH ->
-                state == ScaleState.STARTING_NEW
-                        ? lost("the candidate was not ready within " + timings.switchLimit())
-                        : Step.NOTHING;
+                state.promotes() ? onSwitchLimit() : Step.NOTHING;
             case COOLDOWN -> state == ScaleState.COOLDOWN ? endCooldown() : Step.NOTHING;
         };
+    }
+
+    private Step onSwitchLimit() {
+        return takeover.filter(Takeover::isReplaying).isPresent()
+                ? lost("the standby has made no progress for " + timings.takeoverStall().toMillis() + " ms")
+                : lost("the candidate was not ready within " + timings.switchLimit());
     }
 
     /** The pools answer Resume with Thawed, which says what blocked the drain. */

@@ -26,6 +26,7 @@ import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StandbyView;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,11 @@ public final class DatabaseStatus {
 
     /** Why a restore or a recovery is delayed. */
     private Optional<String> restoreTrouble = Optional.empty();
+
+    private StandbyView standby = StandbyView.NONE;
+
+    /** Why the database lacks its standby, if that lasts. */
+    private Optional<String> standbyTrouble = Optional.empty();
 
     public DatabaseStatus(
             DatabaseContext actor,
@@ -147,13 +153,21 @@ public final class DatabaseStatus {
                 .filter(reason -> !database.isAsleep())
                 .or(requests::lastFailure)
                 .or(() -> restoreTrouble)
-                .or(replicas::trouble);
+                .or(replicas::trouble).or(() -> standbyTrouble);
     }
 
     private ReadersView readers(Existing database) {
-        return replicas.addTo(ReadersView.of(database.spec().tunables().readers()))
+        return replicas.addTo(ReadersView.of(database.spec().tunables().readers())).withStandby(database.lifecycle() == Lifecycle.READY ? standby : StandbyView.NONE)
                 .withSlots(SlotViews.of(database, storage.known(database)))
                 .withSubscriptions(storage.known(database).subscriptions().orElse(List.of()));
+    }
+
+    /** Returns true if the catalog's copy is out of date now. That copy need not follow every change of the lag. */
+    public boolean setStandby(StandbyView view, Optional<String> trouble) {
+        boolean changed = !view.state().equals(standby.state()) || !view.node().equals(standby.node()) || !trouble.equals(standbyTrouble);
+        standby = view;
+        standbyTrouble = trouble;
+        return changed;
     }
 
     public void setRestoreTrouble(Optional<String> reason) {

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseState;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -67,6 +68,9 @@ public final class StateChangePublisher {
         noteState(before, after, reason, operation.map(LongOperation::id));
         if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
             noteScale(from, events, reason);
+            if (from.scaleState() == ScaleState.TAKING_OVER && to.generation() > from.generation()) {
+                note(from, to, "takeover", "generation " + from.generation(), "generation " + to.generation(), reason, Optional.empty());
+            }
         }
     }
 
@@ -100,10 +104,11 @@ public final class StateChangePublisher {
         Existing at = before;
         for (DatabaseEvent event : events) {
             if (DatabaseState.transition(at, event) instanceof Existing next) {
-                if (next.scaleState() != at.scaleState()) {
-                    String from = at.scaleState().name();
-                    Optional<String> handoff = Optional.of(StateOperations.handoffId(next));
-                    note(at, next, "scale_state", from, next.scaleState().name(), reason, handoff);
+                ScaleState to = next.scaleState().shown();
+ if (to != at.scaleState().shown()) {
+ String from = at.scaleState().shown().name();
+ Optional<String> handoff = Optional.of(StateOperations.handoffId(to.hasCandidate() ? next : at));
+                    note(at, next, "scale_state", from, to.name(), reason, handoff);
                 }
                 at = next;
             }

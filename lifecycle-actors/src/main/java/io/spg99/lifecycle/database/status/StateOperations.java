@@ -124,7 +124,7 @@ final class StateOperations {
     }
 
     private static Optional<LongOperation> handoff(Existing database, Instant now) {
-        if (!database.scaleState().hasCandidate()) {
+        if (!database.scaleState().shown().hasCandidate()) {
             return Optional.empty();
         }
         Optional<String> size = database.scaling()

@@ -163,6 +163,11 @@ public final class StorageProgress {
         return lastAdvance.map(QuorumEvent.Advanced::sources).orElse(List.of());
     }
 
+    /** Returns the quorum's last report, if that has WAL of the running writer. */
+    public Optional<QuorumEvent.Advanced> walOfWriter(Existing database) {
+        return lastAdvance.filter(last -> !last.over() && last.history().last().generation() == database.generation());
+    }
+
     /** Forgets everything about a timeline that was replaced. */
     public void forget() {
         measures = Measures.NONE;

@@ -19,7 +19,8 @@ import java.util.Optional;
 
 /**
  * Handles a writer that ends although it was not stopped: a start that fails, a serving writer that is lost, and a
- * handoff that loses both computes. {@link Waking} starts the replacement.
+ * handoff that loses both computes. A standby takes over through {@link Handoff}. Otherwise {@link Waking} starts the
+ * replacement.
  */
 public final class Failover {
 
@@ -76,10 +77,16 @@ public final class Failover {
     public Step.Go onEndedWhileReady(Existing database, GenerationEvent.Ended ended) {
         return switch (database.scaleState()) {
             case STOPPING_OLD -> resolve(database, handoff.onWriterEnded(database));
-            case STARTING_NEW -> actor.ignoreStale(ended);
+            case STARTING_NEW, TAKING_OVER -> actor.ignoreStale(ended);
             case STEADY, PREPARING, FREEZING, DRAINING, SWITCHING, COOLDOWN, FAILED ->
-                writerLost(database, computes.killReason().orElse(ended.reason()));
+                replace(database, computes.killReason().orElse(ended.reason()));
         };
+    }
+
+    private Step.Go replace(Existing database, String reason) {
+        return handoff.hasStandby() && !stopping.isLeaving()
+                ? resolve(database, handoff.takeOver(database, reason))
+                : writerLost(database, reason);
     }
 
     /** Turns a step of a handoff into one that the actor can perform. {@link Step.Lost} becomes a lost writer. */
@@ -90,7 +97,7 @@ public final class Failover {
         return switch (step) {
             case Step.Lost lost -> {
                 computes.abandonWriter();
-                yield writerLost(database, "handoff: " + lost.reason());
+                yield writerLost(database, handoff.onLost(lost));
             }
             case Step.Go go -> go;
         };

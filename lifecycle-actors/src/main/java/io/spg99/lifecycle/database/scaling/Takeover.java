@@ -1,0 +1,77 @@
+package io.spg99.lifecycle.database.scaling;
+
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Decides how long a standby gets to replay its backlog after its writer was lost. It may go on for as long as it makes
+ * progress, unless an ordinary start would be faster.
+ */
+final class Takeover {
+
+    /** The speed of replay is judged only after this time, because a single fetch of blocks can dominate a shorter one. */
+    private static final Duration LEAST_MEASURED = Duration.ofMillis(500);
+
+    enum Verdict {
+        UNCHANGED,
+        PROGRESSES,
+        TOO_SLOW
+    }
+
+    private record Report(Lsn replayed, Instant at) {}
+
+    private final String reason;
+    private final Duration stall;
+    private final Duration recovery;
+
+    /** The recovery LSN, from the moment in which the standby is told to take over until it is promoted. */
+    private Optional<Lsn> end = Optional.empty();
+
+    private Optional<Report> first = Optional.empty();
+    private Lsn last = Lsn.ZERO;
+
+    /**
+     * @param reason   why the writer was lost
+     * @param recovery the estimated time of an ordinary start; zero if it is not known
+     */
+    Takeover(String reason, Duration stall, Duration recovery) {
+        this.reason = reason;
+        this.stall = stall;
+        this.recovery = recovery;
+    }
+
+    String reason() {
+        return reason;
+    }
+
+    void onPromised(Lsn recoveryLsn) {
+        end = Optional.of(recoveryLsn);
+    }
+
+    void onPromoted() {
+        end = Optional.empty();
+    }
+
+    boolean isReplaying() {
+        return end.isPresent();
+    }
+
+    Verdict onReplayed(Lsn replayed, Instant now) {
+        if (end.isEmpty() || !replayed.isAfter(last)) {
+            return Verdict.UNCHANGED;
+        }
+        last = replayed;
+        if (first.isEmpty()) {
+            // A frozen standby still reports its position, so the first report is no progress.
+            first = Optional.of(new Report(replayed, now));
+            return Verdict.UNCHANGED;
+        }
+        Duration elapsed = Duration.between(first.get().at(), now);
+        double restMillis = (double) elapsed.toMillis() * end.get().minus(replayed) / replayed.minus(first.get().replayed());
+        // The estimate of an ordinary start can be too high, so only half of it counts.
+        long allowedMillis = recovery.toMillis() / 2 + Math.max(0, stall.minus(elapsed).toMillis());
+        return elapsed.compareTo(LEAST_MEASURED) >= 0 && restMillis > allowedMillis ? Verdict.TOO_SLOW : Verdict.PROGRESSES;
+    }
+}

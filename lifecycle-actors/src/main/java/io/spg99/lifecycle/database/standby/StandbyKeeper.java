@@ -1,0 +1,362 @@
+package io.spg99.lifecycle.database.standby;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.Profile;
+import io.spg99.compute.generation.Recovery;
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.HandoffTimings;
+import io.spg99.lifecycle.database.InternalMessage;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.MoveKind;
+import io.spg99.lifecycle.database.ScaleState;
+import io.spg99.lifecycle.database.StandbyMetrics;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.status.CatalogProjection;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.lifecycle.model.StandbyView;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Keeps a standby following while its database is awake and has the setting. The standby is the candidate of
+ * {@link Computes}, and {@link Handoff} promotes it when the writer is lost. Only its number is persisted.
+ *
+ * <pre>
+ * event                                       action
+ * one is wanted, and none runs                pause; write to the catalog; StandbyStarted; spawn it
+ * it has caught up                            offer it to the handoff
+ * every second                                check and meter it; tell it how far the timeline is
+ * every ten seconds                           writer: ShareWorkingSet, if it was used; look for a better node
+ * it ends, lags or is silent                  kill it; the next pause is longer
+ * its node is drained, or another is better   kill it
+ * none is wanted any more                     kill it
+ * the actor recovers, and it still runs       adopt it, and let it take over
+ * </pre>
+ */
+public final class StandbyKeeper {
+
+    /** The first clients of a new writer need the machine more. */
+    static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
+
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final int CHECKS_PER_ROUND = 10;
+
+    /** A longer time between two checks means that the machine was suspended. */
+    private static final Duration LONGEST_METERED = Duration.ofMinutes(1);
+
+    /** From this many failures in a row on, the placement avoids the best node, and users see the reason. */
+    private static final int LASTING_FAILURES = 2;
+
+    /** A standby that has avoided the best node tries it again after this many checks. */
+    private static final int CHECKS_BEFORE_RETURN = 600;
+
+    /** How far the start of the next standby has come. */
+    private enum Start {
+        NONE,
+        PAUSING,
+        /** The actor handles no message while it waits for the journal, which is in the catalog's database. */
+        AWAITS_CATALOG,
+        DUE
+    }
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final ClientDemand demand;
+    private final StorageProgress storage;
+    private final Handoff handoff;
+    private final Stopping stopping;
+    private final DatabaseStatus status;
+    private final CatalogProjection projection;
+    private final StandbyMetrics metrics;
+
+    private Optional<StandbyProgress> running = Optional.empty();
+    private Start start = Start.NONE;
+
+    /** The writer to which the failures belong. */
+    private int writer;
+
+    private int failures;
+    private String lastFailure = "";
+    private boolean avoidsBestNode;
+
+    private long checks;
+    private Instant meteredAt = Instant.MIN;
+    private Instant sharedAt = Instant.MIN;
+
+    public StandbyKeeper(DatabaseContext actor, Computes computes, ClientDemand demand, StorageProgress storage, Handoff handoff, Stopping stopping, DatabaseStatus status, CatalogProjection projection) {
+        this.actor = actor;
+        this.computes = computes;
+        this.demand = demand;
+        this.storage = storage;
+        this.handoff = handoff;
+        this.stopping = stopping;
+        this.status = status;
+        this.projection = projection;
+        this.metrics = actor.services().handoffs().standbys();
+    }
+
+    private static boolean isOn(Existing database) {
+        return database.lifecycle() == Lifecycle.READY
+                && Boolean.parseBoolean(DatabaseSetting.STANDBY.valueIn(database.spec().tunables().more()));
+    }
+
+    private boolean isWanted(Existing database) {
+        return isOn(database) && !database.scaleState().hasCandidate() && !stopping.isLeaving() && !isBeingReplaced(database);
+    }
+
+    private boolean isBeingReplaced(Existing database) {
+        return TimelineFacts.isBeingReplaced(database, actor.services()) && !TimelineFacts.isInTrial(database, actor.services());
+    }
+
+    /** Runs after each step of the actor. */
+    public void proceed(Existing database) {
+        boolean takesOver = database.scaleState() == ScaleState.TAKING_OVER;
+        running = running.filter(standby -> computes.isCandidate(standby.generation()) && !takesOver);
+        if (writer != database.generation()) {
+            writer = database.generation();
+            failures = 0;
+        }
+        if (!isWanted(database)) {
+            discard();
+            start = Start.NONE;
+            failures = 0;
+        } else if (running.isEmpty() && start == Start.NONE) {
+            start = Start.PAUSING;
+            actor.timers().start(Timer.STANDBY, failures == 0 ? FIRST_PAUSE : timings().retry(failures));
+        }
+        running.ifPresent(standby -> storage.walOfWriter(database).ifPresent(wal -> standby.onQuorum(wal.end(), actor.now())));
+        publish(database);
+    }
+
+    private HandoffTimings timings() {
+        return actor.services().handoffTimings();
+    }
+
+    private void publish(Existing database) {
+        StandbyView view = running.map(this::describe).orElse(StandbyView.NONE);
+        if (isOn(database)) {
+            metrics.report(this, view.lag());
+        } else {
+            metrics.forget(this);
+        }
+        if (status.setStandby(view, trouble())) {
+            projection.project(database);
+        }
+    }
+
+    private StandbyView describe(StandbyProgress standby) {
+        String node = actor.services().relocation().nodeOf(actor.id(), standby.generation()).orElse(actor.services().workerId());
+        return new StandbyView(standby.isFollowing() ? StandbyView.FOLLOWING : StandbyView.STARTING, Optional.of(node), standby.lag(actor.now()));
+    }
+
+    private Optional<String> trouble() {
+        boolean keepsFailing = failures >= LASTING_FAILURES && running.filter(StandbyProgress::isFollowing).isEmpty();
+        return running.flatMap(StandbyProgress::lackOfRoom)
+                .or(() -> keepsFailing ? Optional.of(lastFailure) : Optional.empty())
+                .map(reason -> "the database has no standby: " + reason);
+    }
+
+    /** The actor must call this when it stops or restarts. */
+    public void forgetMetrics() {
+        metrics.forget(this);
+    }
+
+    // ---- the start -----------------------------------------------------------------------------------------------
+
+    public Step.Go onTimer(Existing database) {
+        return Step.act(() -> {
+            if (running.isPresent()) {
+                check(database, running.get());
+            } else if (start == Start.PAUSING && canStart(database)) {
+                start = Start.AWAITS_CATALOG;
+                projection.project(database);
+            } else if (start == Start.PAUSING) {
+                start = Start.NONE;
+            }
+        });
+    }
+
+    private boolean canStart(Existing database) {
+        return isWanted(database)
+                && storage.walOfWriter(database).isPresent()
+                && actor.services().relocation().hasOpenNode(actor.id(), database.made().image(), OptionalInt.empty());
+    }
+
+    public void onProjected(Outcome<?> outcome) {
+        if (start == Start.AWAITS_CATALOG && outcome instanceof Outcome.Ok) {
+            start = Start.DUE;
+            actor.tellSelf(new InternalMessage.Elapsed(Timer.STANDBY_START));
+        }
+    }
+
+    public Step.Go onStartDue(Existing database) {
+        if (start != Start.DUE) {
+            return actor.ignoreStale(Timer.STANDBY_START);
+        }
+        start = Start.NONE;
+        if (!canStart(database)) {
+            return Step.NOTHING;
+        }
+        int generation = database.nextGeneration();
+        QuorumEvent.Advanced wal = storage.walOfWriter(database).orElseThrow();
+        return Step.go("a standby starts", state -> spawn(state, generation, wal), new DatabaseEvent.StandbyStarted(generation, actor.now()));
+    }
+
+    private void spawn(Existing database, int generation, QuorumEvent.Advanced wal) {
+        running = Optional.of(new StandbyProgress(generation, wal.end()));
+        avoidsBestNode = failures >= LASTING_FAILURES;
+        checks = 0;
+        meteredAt = actor.now();
+        shareWorkingSet();
+        computes.spawnStandby(database, generation, failures);
+        computes.tellCandidate(new GenerationCommand.Recover(new Recovery(wal.history(), wal.end(), wal.sources())));
+        actor.timers().start(Timer.STANDBY, CHECK_INTERVAL);
+    }
+
+    private void shareWorkingSet() {
+        sharedAt = actor.now();
+        computes.tellWriter(GenerationCommand.ShareWorkingSet.INSTANCE);
+    }
+
+    /**
+     * Returns true if the actor's previous incarnation has left a standby, which is this one's candidate now. The writer
+     * cannot go on without its actor, so the standby must then take over.
+     */
+    public boolean adopt(Existing database) {
+        int standby = database.scaling().standby();
+        boolean isCurrent = database.scaleState() == ScaleState.TAKING_OVER || standby > database.lastWriting();
+        if (!isOn(database) || !isCurrent || !computes.adoptCandidate(standby)) {
+            return false;
+        }
+        // The previous incarnation may have been lost before it told the standby.
+        computes.setLimits(database.spec().tunables().limits());
+        handoff.offerStandby(standby, Duration.ZERO);
+        return true;
+    }
+
+    // ---- while it follows ----------------------------------------------------------------------------------------
+
+    /** Returns true if this generation is the standby, and is not taking over. */
+    public boolean keeps(int generation) {
+        return running.filter(standby -> standby.generation() == generation).isPresent();
+    }
+
+    /** The generation must be the one that this class {@link #keeps}. */
+    public Step.Go onEvent(Existing database, GenerationEvent event) {
+        StandbyProgress standby = running.orElseThrow();
+        return switch (event) {
+            case GenerationEvent.Followed followed -> Step.act(() -> onFollowed(database, standby, followed));
+            case GenerationEvent.AwaitsRoom waits -> Step.act(() -> standby.onAwaitsRoom(waits.reason()));
+            case GenerationEvent.Ended ended -> onEnded(ended.reason());
+            // It serves nobody, so even its log is of no use to the tenant.
+            default -> actor.ignoreStale(event);
+        };
+    }
+
+    private void onFollowed(Existing database, StandbyProgress standby, GenerationEvent.Followed followed) {
+        standby.onFollowed(followed, actor.now());
+        if (standby.isFollowing()) {
+            handoff.offerStandby(standby.generation(), storage.recovery(database).orElse(Duration.ZERO));
+        }
+    }
+
+    public Step.Go onEnded(String reason) {
+        return Step.act(() -> {
+            computes.onCandidateEnded();
+            fail(reason);
+        });
+    }
+
+    /** A drained node asks for each generation that it runs. */
+    public void onMove(Existing database, Database.Move move) {
+        if (move.kind() == MoveKind.GENERATION && keeps(move.generation())) {
+            replace("its node is drained");
+            proceed(database);
+        }
+    }
+
+    private void check(Existing database, StandbyProgress standby) {
+        checks++;
+        meter(database, standby);
+        Lsn snapshot = storage.known(database).snapshotEnd().orElse(Lsn.ZERO);
+        Optional<String> failure = standby.check(snapshot, timings().prepareLimit(), actor.now());
+        if (failure.isPresent()) {
+            fail(failure.get());
+            return;
+        }
+        if (standby.followedChecks() >= actor.timings().shortLife().toSeconds()) {
+            failures = 0;
+        }
+        storage.walOfWriter(database).ifPresent(wal -> computes.tellCandidate(new GenerationCommand.TimelineAt(wal.end(), wal.sources(), snapshot)));
+        actor.timers().start(Timer.STANDBY, CHECK_INTERVAL);
+        if (checks % CHECKS_PER_ROUND == 0) {
+            if (demand.lastUsed().filter(used -> !used.isBefore(sharedAt)).isPresent()) {
+                shareWorkingSet();
+            }
+            reconsiderNode(database, standby);
+        }
+    }
+
+    private void meter(Existing database, StandbyProgress standby) {
+        long millis = Math.clamp(Duration.between(meteredAt, actor.now()).toMillis(), 0, LONGEST_METERED.toMillis());
+        meteredAt = actor.now();
+        if (standby.lackOfRoom().isEmpty()) {
+            actor.services().meter().used(actor.id(), millis / 1000.0 * profile(database).cpus(), 0);
+        }
+    }
+
+    private Profile profile(Existing database) {
+        return actor.services().profiles().apply(database.runningProfile());
+    }
+
+    private void reconsiderNode(Existing database, StandbyProgress standby) {
+        int generation = standby.generation();
+        if (standby.lackOfRoom().isPresent()) {
+            if (computes.claimRoomElsewhere(database, generation, 0)) {
+                fail(standby.lackOfRoom().get());
+            }
+        } else if (standby.followedChecks() > (avoidsBestNode ? CHECKS_BEFORE_RETURN : 0)
+                && actor.services().relocation().hasBetterNodeForStandby(actor.id(), generation, writer, database.made().image(), profile(database))) {
+            failures = 0;
+            replace("another node is further from the writer");
+        }
+    }
+
+    // ---- its end -------------------------------------------------------------------------------------------------
+
+    private void fail(String reason) {
+        failures++;
+        lastFailure = reason;
+        replace(reason);
+    }
+
+    /** {@link #proceed} starts the next one. */
+    private void replace(String reason) {
+        actor.log().info("the standby is replaced: generation={} reason={}", running.orElseThrow().generation(), reason);
+        discard();
+    }
+
+    private void discard() {
+        if (running.isPresent()) {
+            running = Optional.empty();
+            computes.abandonCandidate();
+        }
+    }
+}

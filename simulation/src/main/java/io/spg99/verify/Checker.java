@@ -491,6 +491,14 @@ final class Checker {
         beginsOnce(owner, answer.generation(), answer.history(), answer.end());
     }
 
+    /** A standby cannot undo what it has replayed, so its generation must begin with all of that. */
+    void keeps(QuorumReply.Prepared answer, WalHistory replayed, Lsn end) {
+        if (!whole(replayed).commonEnd(end, whole(answer.history()), answer.end()).equals(end)) {
+            throw new Violation("W4", "generation=%d begins at %s with history %s, but its standby has replayed %s up to %s"
+                    .formatted(answer.generation(), answer.end(), terms(answer.history()), terms(replayed), end));
+        }
+    }
+
     /** Where a generation may recover to, while it is not prepared yet. */
     void chosen(Instance owner, QuorumEvent.Chosen chosen) {
         beginsOnce(owner, chosen.generation(), chosen.history(), chosen.end());

@@ -7,13 +7,15 @@ import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.verify.Coverage.Visited;
+import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One life of a Database actor, as far as rules W1 to W6 see it: persists a number that is new to its journal, has the quorum prepare
- * it, starts its writer, has it followed; and once more when the writer ends. Its quorum is the production code.
+ * it, starts its writer, has it followed; and once more when the writer ends. In some seeds it keeps a standby, whose
+ * number it prepares when the writer or the previous owner is lost. Its quorum is the production code.
  */
 final class OwnerSim implements Owner {
 
@@ -28,6 +30,8 @@ final class OwnerSim implements Owner {
 
     private int generation;
     private @Nullable WriterSim writer;
+    private Optional<StandbySim> standby = Optional.empty();
+
     private boolean ready;
     private boolean worked;
 
@@ -122,6 +126,9 @@ final class OwnerSim implements Owner {
                 }
             }
             case QuorumEvent.Advanced advanced -> {
+ if (world.hasStandbys() && !advanced.over()) {
+ scheduler.at(instance, scheduler.jitter(), () -> keepStandby(advanced));
+ }
                 scheduler.at(
                         null,
                         scheduler.between(1, 2000) * Scheduler.MILLI,
@@ -132,6 +139,49 @@ final class OwnerSim implements Owner {
                         () -> quorum.onCommand(new QuorumCommand.Horizon(
                                 world.archive().newest().horizon())));
             }
+        }
+    }
+
+    private void keepStandby(QuorumEvent.Advanced wal) {
+        if (!ready || wal.generation() != generation || !world.mayPersist(this)) {
+            return;
+        }
+        standby = standby.filter(StandbySim::isAlive);
+        standby.ifPresent(running -> running.expect(wal.sources()));
+        ArchiveSim.Snapshot snapshot = world.archive().newest();
+        if (standby.isEmpty() && !snapshot.position().isAfter(wal.end()) && snapshot.history().last().generation() <= generation) {
+            journaled = world.nextGeneration(journaled);
+            scheduler.say(() -> "starts the standby " + journaled);
+            standby = Optional.of(new StandbySim(world, journaled, snapshot, wal));
+            world.standbyStarted(standby.get());
+        }
+    }
+
+    /** The number is in the journal already, so even an owner that was replaced asks for its promises. */
+    private void takeOver() {
+        generation = standby.orElseThrow().generation();
+        journaled = Math.max(journaled, generation);
+        scheduler.say(() -> "lets the standby " + generation + " take over");
+        prepare();
+    }
+
+    private boolean isTakingOver() {
+        return standby.filter(running -> running.generation() == generation).isPresent();
+    }
+
+    private void startWriter(QuorumReply.Prepared prepared) {
+        if (!isTakingOver()) {
+            writer = new WriterSim(world, this, prepared, Optional.empty());
+            return;
+        }
+        Optional<ReplaySim> replayed = standby.orElseThrow().takeOver(prepared);
+        standby = Optional.empty();
+        if (replayed.isPresent()) {
+            world.coverage().count(Visited.TAKEOVERS);
+            writer = new WriterSim(world, this, prepared, replayed);
+        } else {
+            world.coverage().count(Visited.STANDBYS_LOST_IN_A_TAKEOVER);
+            later(1500, () -> startGeneration(0));
         }
     }
 
@@ -160,7 +210,11 @@ final class OwnerSim implements Owner {
 
     private void begin() {
         scheduler.say(() -> "begins");
-        if (world.isCreated()) {
+        standby = world.lastStandby().filter(StandbySim::isAlive);
+        if (standby.isPresent()) {
+            world.coverage().count(Visited.STANDBYS_ADOPTED);
+            takeOver();
+        } else if (world.isCreated()) {
             startGeneration(0);
         } else {
             ask(QuorumCommand.Create::new);
@@ -194,9 +248,12 @@ final class OwnerSim implements Owner {
                 world.created();
                 startGeneration(0);
             }
-            case QuorumReply.Prepared prepared -> writer = new WriterSim(world, this, prepared);
+            case QuorumReply.Prepared prepared -> startWriter(prepared);
             case QuorumReply.Superseded superseded -> {
                 world.coverage().count(Visited.GENERATIONS_SUPERSEDED);
+ if (isTakingOver()) {
+ world.coverage().count(Visited.TAKEOVERS_REFUSED);
+ }
                 giveUp();
                 later(scheduler.chance(0.5) ? 1 : 1500, () -> startGeneration(superseded.promised()));
             }
@@ -216,7 +273,7 @@ final class OwnerSim implements Owner {
             ask(QuorumCommand.Create::new);
         } else if (generation == 0) {
             startGeneration(0);
-        } else if (writer == null) {
+        } else if (writer == null && !isTakingOver()) {
             prepare();
         } else {
             startGeneration(0);
@@ -237,16 +294,19 @@ final class OwnerSim implements Owner {
         if (instance.isAlive() && ended == writer) {
             writer = null;
             ready = false;
-            scheduler.at(
-                    instance,
-                    scheduler.jitter(),
-                    () -> quorum.onCommand(new QuorumCommand.Release(ended.generation())));
-            later(700, () -> startGeneration(0));
+            scheduler.at(instance, scheduler.jitter(), () -> quorum.onCommand(new QuorumCommand.Release(ended.generation())));
+            if (standby.isPresent()) {
+                later(5, this::takeOver);
+            } else {
+                later(700, () -> startGeneration(0));
+            }
         }
     }
 
     /** This generation will not be: its writer, if there is one, goes. */
     private void giveUp() {
+ standby.ifPresent(StandbySim::kill);
+ standby = Optional.empty();
         WriterSim running = writer;
         writer = null;
         ready = false;

@@ -81,6 +81,9 @@ final class Simulation {
     /** Disks are lost just when they have promised something, and replaced at once. */
     private final boolean forgetful;
 
+    private final boolean hasStandbys;
+    private Optional<StandbySim> lastStandby = Optional.empty();
+
     private final boolean hasTwoGroups;
     private final boolean writersCheckGroups;
     private Optional<OtherGroupSim> otherGroup = Optional.empty();
@@ -106,9 +109,7 @@ final class Simulation {
         CRASH_OWNER,
         SECOND_OWNER,
         CRASH_WRITER,
-        STOP_WRITER,
-        INVALIDATE_SLOT
-    }
+        STOP_WRITER, CRASH_STANDBY, INVALIDATE_SLOT }
 
     /** Runs one seed to its end. @throws Violation if a rule is broken */
     static Coverage run(long seed, Trace trace) {
@@ -123,6 +124,7 @@ final class Simulation {
     private Simulation(long seed, Trace trace, boolean writersCheckGroups) {
         this.writersCheckGroups = writersCheckGroups;
         this.hasTwoGroups = seed % 4 == 0;
+ this.hasStandbys = Math.floorMod(seed, 5) < 2;
         this.scheduler = new Scheduler(seed, trace);
         this.numberAtStart = seed % 3 == 0 ? 40 : TimelineBase.CREATION;
         this.lastGeneration = numberAtStart;
@@ -425,8 +427,25 @@ final class Simulation {
         return owners.stream().anyMatch(other -> other.isAlive() && !other.equals(owner));
     }
 
+    boolean hasStandbys() {
+        return hasStandbys;
+    }
+
+    void standbyStarted(StandbySim standby) {
+        lastStandby = Optional.of(standby);
+    }
+
+    /** Returns the standby that the journal names. */
+    Optional<StandbySim> lastStandby() {
+        return lastStandby;
+    }
+
+    String anyCompute() {
+        return COMPUTES.get(scheduler.random().nextInt(COMPUTES.size()));
+    }
+
     private void newOwner() {
-        OwnerSim next = new OwnerSim(this, COMPUTES.get(scheduler.random().nextInt(COMPUTES.size())), ++ownersStarted);
+        OwnerSim next = new OwnerSim(this, anyCompute(), ++ownersStarted);
         owners.removeIf(owner -> !owner.isAlive());
         owners.add(next);
         incumbent = next;
@@ -521,7 +540,8 @@ final class Simulation {
                     writer.stop();
                 }
             }
-            case INVALIDATE_SLOT -> {
+            case CRASH_STANDBY -> lastStandby.ifPresent(StandbySim::kill);
+ case INVALIDATE_SLOT -> {
                 if (writer != null) {
                     writer.invalidateSlot();
                 }

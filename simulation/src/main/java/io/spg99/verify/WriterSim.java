@@ -1,6 +1,5 @@
 package io.spg99.verify;
 
-import io.spg99.nodes.safekeeper.log.MalformedWalException;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.replication.ReplicationConnection;
@@ -8,8 +7,6 @@ import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.replication.ReplicationMessage;
 import io.spg99.storage.replication.ReplicationTarget;
 import io.spg99.storage.safekeeper.SafekeeperId;
-import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.verify.Coverage.Visited;
@@ -22,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +64,10 @@ final class WriterSim implements SimConnection.Server {
     private final OwnerSim owner;
     private final QuorumReply.Prepared start;
     private final Instance instance;
+
+    /** What the server has replayed as a standby, if it was one. */
+    private final Optional<ReplaySim> standby;
+
     private final List<Walsender> walsenders = new ArrayList<>();
 
     /** Ends of commits that clients wait for. */
@@ -83,8 +85,9 @@ final class WriterSim implements SimConnection.Server {
 
     private boolean stopping;
 
-    WriterSim(Simulation world, OwnerSim owner, QuorumReply.Prepared start) {
-        this.world = world;
+    WriterSim(Simulation world, OwnerSim owner, QuorumReply.Prepared start, Optional<ReplaySim> standby) {
+ this.standby = standby;
+ this.world = world;
         this.scheduler = world.scheduler();
         this.owner = owner;
         this.start = start;
@@ -116,38 +119,16 @@ final class WriterSim implements SimConnection.Server {
     }
 
     private void run() {
-        TimelineBase base = world.base();
         ArchiveSim.Snapshot snapshot = world.archive().newest();
-        Lsn position = snapshot.position();
-        if (position.isAfter(start.end())) {
-            scheduler.say(() -> "is superseded: a snapshot ends at " + position);
+        if (standby.isEmpty() && snapshot.position().isAfter(start.end())) {
+            scheduler.say(() -> "is superseded: a snapshot ends at " + snapshot.position());
             scheduler.at(null, 0, () -> kill());
             return;
         }
-        if (!snapshot.history()
-                .commonEnd(position, start.history(), start.end())
-                .equals(position)) {
-            throw new Violation("one history", instance + " does not begin with what a snapshot holds: " + position);
-        }
-        WalRecordWalker walker = new WalRecordWalker(
-                base.systemIdentifier(), base.segmentSize(), start.history(), position, snapshot.record());
-        WalFetch fetch = new WalFetch(
-                base.timeline(),
-                SafekeeperSim.COMPUTE,
-                instance.toString(),
-                world.network().connector(instance),
-                new SimThreads(scheduler, instance, () -> 0));
+        ReplaySim replay = standby.orElseGet(() -> new ReplaySim(world, instance, snapshot, start.history(), start.end()));
+        WalRecordWalker walker = replay.walker();
         try {
-            fetch.fetch(start.sources(), start.history(), snapshot.horizon(), start.end(), (at, bytes) -> {
-                world.checker().right(start.history(), at, bytes);
-                long known = position.minus(at);
-                if (known < bytes.remaining()) {
-                    bytes.position(bytes.position() + (int) Math.max(known, 0));
-                    walker.accept(bytes);
-                }
-            });
-        } catch (MalformedWalException e) {
-            throw new Violation("one history", instance + " cannot read its WAL: " + e.getMessage(), e);
+            replay.fetch(instance, start.sources(), start.end());
         } catch (IOException e) {
             scheduler.say(() -> "does not get its WAL: " + e.getMessage());
             scheduler.at(null, 0, () -> kill());

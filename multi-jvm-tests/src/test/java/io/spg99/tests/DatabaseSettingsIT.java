@@ -44,7 +44,7 @@ class DatabaseSettingsIT {
             case IDLE_TIMEOUT -> "1h30m";
             case MIN_PROFILE -> "L2";
             case MAX_PROFILE -> "L4";
-            case AUTOSCALE, LOGICAL_REPLICATION, SQL_MANAGED, SHARED_ROLES, PROTECTED -> true;
+            case AUTOSCALE, LOGICAL_REPLICATION, SQL_MANAGED, SHARED_ROLES, PROTECTED, STANDBY -> true;
             case JOBS -> false;
             case POOL_MODE, ROLE_POOL_MODE -> "session";
             case ALLOWED_ADDRESSES -> List.of("127.0.0.1", "10.0.0.0/8");

@@ -24,6 +24,9 @@ final class StandbyUpkeep {
     /** A server that has not answered for this long counts as frozen. */
     private static final Duration SILENCE_LIMIT = Duration.ofSeconds(20);
 
+    /** A logical slot is stored only when its creation has ended, and then needs the WAL from that creation's start. */
+    private static final long KEEPER_DISTANCE = 128 << 20;
+
     private final GenerationContext context;
     private final Follower follower;
     private final FollowerSession session = new FollowerSession();
@@ -42,7 +45,7 @@ final class StandbyUpkeep {
     StandbyUpkeep(GenerationContext context, Follower follower) {
         this.context = context;
         this.follower = follower;
-        this.slots = new StandbySlots(context.spec().logical());
+        this.slots = new StandbySlots(context.spec().logical(), KEEPER_DISTANCE);
     }
 
     /** Returns the end of the last record that was replayed, or zero until the server has answered. */

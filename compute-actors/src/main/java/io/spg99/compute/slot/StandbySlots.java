@@ -12,15 +12,15 @@ import java.util.Optional;
  */
 public final class StandbySlots {
 
-    /** A logical slot is stored only when its creation has ended, and then needs the WAL from that creation's start. */
-    private static final long KEEPER_DISTANCE = 128 << 20;
-
     private final boolean logical;
+    private final long keeperDistance;
 
     private Lsn handled = Lsn.ZERO;
     private Lsn keeper = Lsn.ZERO;
 
-    public StandbySlots(boolean logical) {
+    /** @param keeperDistance how many bytes the keeper stays behind replay */
+    public StandbySlots(boolean logical, long keeperDistance) {
+ this.keeperDistance = keeperDistance;
         this.logical = logical;
     }
 
@@ -39,7 +39,7 @@ public final class StandbySlots {
             if (needed.isBefore(keeper)) {
                 return false;
             }
-            keeper = Lsn.max(keeper, Lsn.min(needed, new Lsn(Math.max(0, replayed.value() - KEEPER_DISTANCE))));
+            keeper = Lsn.max(keeper, Lsn.min(needed, new Lsn(Math.max(0, replayed.value() - keeperDistance))));
             move(agent, Keeper.NAME, keeper);
         }
         handled = replayed;

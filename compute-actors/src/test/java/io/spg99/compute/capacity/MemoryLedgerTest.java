@@ -202,6 +202,47 @@ class MemoryLedgerTest {
         assertEquals(List.of("move smaller 300", "move smaller 300", "move larger 650"), asked);
     }
 
+    private Charge standby(String name, long mebibytes) {
+        now = now.plusMillis(1);
+        Charge charge = ledger.request(L1, Urgency.STANDBY, now);
+        charge.givesWay(Optional.of(() -> asked.add("end " + name)));
+        use(charge, mebibytes);
+        return charge;
+    }
+
+    @Test
+    void aStandbyCountsButGivesWayToAWakeAndNeverToAnotherStandby() {
+        writer("busy", 500);
+        standby("older", 150);
+        Charge newer = standby("newer", 200);
+        Charge waiting = standby("waiting", 100);
+        assertFalse(runs(waiting));
+        assertEquals(new Room(1000 * MIB, 850 * MIB, 350 * MIB, 0), ledger.room());
+        assertEquals(List.of(), asked);
+
+        Charge wake = wake(L1);
+        assertEquals(List.of("end newer"), asked);
+        newer.release();
+
+        assertTrue(runs(wake));
+    }
+
+    @Test
+    void anIdleDatabaseIsStoppedBeforeAStandbyAndOneThatTakesOverStays() {
+        writer("busy", 500);
+        Charge standby = standby("standby", 150);
+        Charge idle = writer("idle", 200);
+        idle.lastUsed(Optional.of(now.minus(IDLE)));
+
+        Charge wake = wake(L1);
+        idle.release();
+        assertTrue(runs(wake));
+        standby.givesWay(Optional.empty());
+
+        assertFalse(runs(wake(L1)));
+        assertEquals(List.of("sleep idle"), asked);
+    }
+
     @Test
     void theMemoryOfACrashedWriterIsKeptForItsSuccessorForAWhile() {
         writer("busy", 700);

@@ -108,6 +108,23 @@ class GenerationHostTest implements GenerationHost.Listener {
     }
 
     @Test
+    void givenAStandby_whenTheNextActorNeedsHalfAMinute_thenItKeepsAskingAndIsAdopted() {
+        ActorRef<GenerationCommand> remote = KIT.spawn(RemoteGeneration.create(GenerationMessagesTest.standby(5, 4, 0), host.narrow(), owner.getRef()));
+        remote.tell(GenerationCommand.ShareHot.INSTANCE);
+        told.receiveMessage();
+        KIT.stop(remote);
+        orphaned.expectMessage("db");
+
+        timePasses(Duration.ofSeconds(30));
+
+        orphaned.expectMessage("db");
+        awaitHosted(new HostedRun("db", 5, true, true));
+        KIT.spawn(RemoteGeneration.adopt("db", 5, host, owner.getRef())).tell(new GenerationCommand.TakeOver(GenerationMessagesTest.RECOVERY));
+        owner.expectMessageClass(GenerationEvent.Configured.class);
+        awaitHosted(new HostedRun("db", 5, false));
+    }
+
+    @Test
     void givenAWriter_whenItsOwnerIsGone_thenItEndsAtOnce() {
         ActorRef<GenerationCommand> remote = begin(OptionalInt.empty());
         awaitHosted(new HostedRun("db1", 5, false));

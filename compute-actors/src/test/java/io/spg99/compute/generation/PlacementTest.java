@@ -168,6 +168,48 @@ class PlacementTest {
         expectAt(others.getFirst(), 5);
     }
 
+    private void standby(int generation, int writer, int failures) {
+        kit.spawn(placement.apply(GenerationMessagesTest.standby(generation, writer, failures), owner.getRef()));
+    }
+
+    private boolean hasBetterNode(int standby, int writer) {
+        return placement.hasBetterNodeForStandby("db", standby, writer, "image", Profile.L1);
+    }
+
+    @Test
+    void givenAWriterOnAnotherNode_thenItsStandbyGoesToAThirdOneOnceThatExists() {
+        nodes(1);
+        candidate("db", 3, 2);
+        expectAt(others.getFirst(), 3);
+        standby(4, 3, 0);
+        expectHere(4);
+        assertFalse(hasBetterNode(4, 3));
+
+        TestProbe<GenerationHost.Begin> third = kit.createTestProbe();
+        kit.system().receptionist().tell(Receptionist.register(GenerationHost.KEY, third.getRef()));
+        awaitNodes(2);
+
+        assertTrue(hasBetterNode(4, 3));
+        standby(5, 3, 0);
+        expectAt(third, 5);
+        assertFalse(hasBetterNode(5, 3));
+        standby(6, 3, 1);
+        expectAt(third, 6);
+        standby(7, 3, 2);
+        expectHere(7);
+    }
+
+    @Test
+    void aStandbyAvoidsTheWritersNodeThenTheActorsAndThenTheirZone() {
+        List<StandbySite> safestFirst = List.of(
+                new StandbySite(false, false, StandbySite.mayShareZone(Optional.of("a"), Optional.of("b"))),
+                new StandbySite(false, false, StandbySite.mayShareZone(Optional.of("a"), Optional.empty())),
+                new StandbySite(false, true, false),
+                new StandbySite(true, false, StandbySite.mayShareZone(Optional.of("a"), Optional.of("a"))));
+
+        assertEquals(safestFirst, safestFirst.reversed().stream().sorted(StandbySite.SAFEST_FIRST).distinct().toList());
+    }
+
     @Test
     void givenStartsThatCameToNothing_whenTheyGoOn_thenEachOtherNodeHasATurnAndThenThisOne() {
         nodes(2);

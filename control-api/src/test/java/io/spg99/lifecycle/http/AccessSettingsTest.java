@@ -50,7 +50,9 @@ class AccessSettingsTest {
             case HISTORY_RETENTION, EXPIRES_AT, PROTECTED -> Optional.empty();
             // A job gives no client access. Turning jobs on has a guard of its own.
             case JOBS -> Optional.empty();
-            case LOCALE, LC_CTYPE -> Optional.empty();
+            // A standby admits no client.
+ case STANDBY -> Optional.empty();
+ case LOCALE, LC_CTYPE -> Optional.empty();
         };
     }
 

@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.spg99.compute.capacity.CapacitySettings;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.GenerationHost;
+import io.spg99.compute.generation.HostedRun;
 import io.spg99.testing.rules.Slow;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -87,7 +89,11 @@ class EvacuationTest {
         second.join(first);
         awaitShards(2, 2);
 
+        // The standby of a database that has left follows for ever, so the drain must not wait for its promotion.
+        second.evacuation.tell(new Evacuation.Hosting(IntStream.range(0, 4).mapToObj(number -> new HostedRun("db" + number, 3, true, true)).collect(Collectors.toSet())));
+        await().until(() -> first.states.hostOf(new HostedRun("db0", 3, true, true)).isPresent());
         first.drain();
+        second.evacuation.tell(new Evacuation.Hosting(Set.of()));
         awaitShards(0, 4);
         assertFalse(first.states.takesGenerationsHere());
         use(4, 6);

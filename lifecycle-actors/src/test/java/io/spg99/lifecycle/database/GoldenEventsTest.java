@@ -116,6 +116,13 @@ class GoldenEventsTest {
     }
 
     @Test
+    void theStateDuringATakeoverIsRead() throws Exception {
+        DatabaseState following = DatabaseState.transition(LifecycleTest.in(Lifecycle.READY), new DatabaseEvent.StandbyStarted(4, Samples.AT));
+
+        check(DatabaseState.transition(following, new DatabaseEvent.TakeoverStarted("killed", Samples.AT)), ".takeover");
+    }
+
+    @Test
     void theStartOfAMoveToAnotherBuildIsRead() throws Exception {
         Copy move = SealPlans.move((Existing) LifecycleTest.in(Lifecycle.READY), "17-icu78-lz4");
         check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");

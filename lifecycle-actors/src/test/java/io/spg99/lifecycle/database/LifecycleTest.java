@@ -54,6 +54,7 @@ class LifecycleTest {
 
     /** A ready database in the middle of a change of profile. */
     private static Existing in(ScaleState state) {
+ Optional<Profile> preparing = state.shown().hasCandidate() ? Optional.of(Profile.L3) : Optional.empty();
         Existing ready = (Existing) in(Lifecycle.READY);
         return new Existing(
                 ready.lifecycle(),
@@ -71,9 +72,7 @@ class LifecycleTest {
                         Optional.of(Profile.L1),
                         Optional.of(Profile.L3),
                         Optional.of("asked for"),
-                        3,
-                        Optional.of(Profile.L3),
-                        Optional.of("before"))),
+                        3, preparing, Optional.of("before"), 3)),
                 ready.known(),
                 ready.past());
     }
@@ -97,7 +96,7 @@ class LifecycleTest {
             assertEquals(to.get(), after.scaleState());
             assertTrue(after.nextGeneration() > 3, "a candidate's number is never used again");
             assertEquals(
-                    after.scaleState().hasCandidate(),
+                    after.scaleState().shown().hasCandidate(),
                     after.scaling().preparing().isPresent());
         }
     }

@@ -130,6 +130,14 @@ final class World {
     /** Generations that were to say more often what they use, each time. */
     final List<Integer> attended = new CopyOnWriteArrayList<>();
 
+    /** Writers that were asked for their working set, each time. */
+    final List<Integer> shared = new CopyOnWriteArrayList<>();
+
+    /** What standbys were told of their timeline. */
+    final List<GenerationCommand.TimelineAt> timelines = new CopyOnWriteArrayList<>();
+
+    final AtomicBoolean hasBetterNodeForStandby = new AtomicBoolean();
+
     /** The commands about the maintenance of a stop, and about the end of any maintenance. */
     final TestProbe<GenerationCommand> maintenance;
 
@@ -249,6 +257,11 @@ final class World {
                             }
 
                             @Override
+ public boolean hasBetterNodeForStandby(String databaseId, int standby, int writer, String image, io.spg99.compute.generation.Profile profile) {
+ return hasBetterNodeForStandby.get();
+ }
+
+ @Override
                             public void countRefusal() {
                                 refusals.incrementAndGet();
                             }
@@ -314,7 +327,9 @@ final class World {
                     case GenerationCommand.Recover recover -> recovering.add(spec.generation());
                     case GenerationCommand.Measure measure -> measured.add(spec.generation());
                     case GenerationCommand.Attend attend -> attended.add(spec.generation());
-                    case GenerationCommand.MaintainAtStop maintain ->
+                    case GenerationCommand.ShareWorkingSet share -> shared.add(spec.generation());
+ case GenerationCommand.TimelineAt timeline -> timelines.add(timeline);
+ case GenerationCommand.MaintainAtStop maintain ->
                         maintenance.getRef().tell(message);
                     case GenerationCommand.EndMaintenance end ->
                         maintenance.getRef().tell(message);

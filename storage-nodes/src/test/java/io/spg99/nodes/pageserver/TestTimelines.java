@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+
 import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.ComputeSettings;
@@ -17,6 +18,7 @@ import io.spg99.compute.generation.WalProvider;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
+import io.spg99.compute.limit.WriteLimits;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
 import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.nodes.pageserver.integrity.Inspector;
@@ -371,7 +373,7 @@ final class TestTimelines implements AutoCloseable {
 
         @Override
         public Following follow(GenerationSpec spec, Recovery recovery, Path pgWal) {
-            return new StalledWal(recovery.end());
+            return spec.standby() ? new StreamedWal(spec, recovery, pgWal, identity) : new StalledWal(recovery.end());
         }
     }
 
@@ -397,6 +399,7 @@ final class TestTimelines implements AutoCloseable {
         private final Optional<ReadThroughCaches> cache;
         private Profile profile = Profile.L1;
         String image = images.key();
+ boolean logical;
         final TestProbe<QuorumEvent> events = safekeepers.kit().createTestProbe(QuorumEvent.class);
         final ActorRef<QuorumCommand> quorum;
         private int generation = TimelineBase.CREATION;
@@ -532,6 +535,11 @@ final class TestTimelines implements AutoCloseable {
         }
 
         GenerationSpec spec(int number) {
+            return spec(number, OptionalInt.empty());
+        }
+
+        /** @param follows the writer, if the generation is its standby */
+        GenerationSpec spec(int number, OptionalInt follows) {
             return new GenerationSpec(
                     "db-" + base.timeline(),
                     database,
@@ -540,10 +548,7 @@ final class TestTimelines implements AutoCloseable {
                     base,
                     number,
                     configured,
-                    profile,
-                    OptionalInt.empty(),
-                    0,
-                    Optional.empty());
+                    profile, follows, 0, Optional.empty(), 0, Optional.empty(), logical, WriteLimits.NONE, Optional.empty(), List.of(), follows.isPresent());
         }
 
         /** Returns the reason if the generation does not come up. */
@@ -555,6 +560,23 @@ final class TestTimelines implements AutoCloseable {
                     .spawn(ComputeGeneration.create(spec(prepared.generation()), node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(
                     new Recovery(prepared.history(), prepared.end(), prepared.sources())));
+            return awaitServing();
+        }
+
+        /** Promotes the standby, whose number must be that of {@code prepared}. */
+        void takeOver(QuorumReply.Prepared prepared, ActorRef<GenerationCommand> standby, TestProbe<GenerationEvent> itsOwner) {
+            current = Optional.of(prepared);
+            actor = standby;
+            owner = itsOwner;
+            actor.tell(new GenerationCommand.TakeOver(new Recovery(prepared.history(), prepared.end(), prepared.sources())));
+        }
+
+        void tell(GenerationCommand command) {
+            actor.tell(command);
+        }
+
+        /** Returns the reason if the generation does not come up. */
+        Optional<Object> awaitServing() {
             GenerationEvent first = nextChange(owner);
             if (!(first instanceof GenerationEvent.Accepting accepting)) {
                 return Optional.of(assertInstanceOf(GenerationEvent.Ended.class, first));
@@ -639,6 +661,8 @@ final class TestTimelines implements AutoCloseable {
         GenerationEvent event = owner.receiveMessage();
         while (event instanceof GenerationEvent.Load
                 || event instanceof GenerationEvent.Busy
+ || event instanceof GenerationEvent.Followed
+ || event instanceof GenerationEvent.Slots
                 || event instanceof GenerationEvent.Logins
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {

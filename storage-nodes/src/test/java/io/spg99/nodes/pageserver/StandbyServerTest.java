@@ -1,0 +1,228 @@
+package io.spg99.nodes.pageserver;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.capacity.CapacitySettings;
+import io.spg99.compute.capacity.Charge;
+import io.spg99.compute.capacity.Need;
+import io.spg99.compute.capacity.Urgency;
+import io.spg99.compute.generation.ComputeGeneration;
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.image.BaseImages;
+import io.spg99.compute.slot.StandbySlots;
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.safekeeper.WriterNames;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Limits;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A real standby between real Safekeepers and snapshots. The test is its Database actor. */
+@Slow
+@AlsoOnPostgres18
+class StandbyServerTest {
+
+    private final TestTimelines timelines = TestTimelines.inTestData();
+    private final RedoWorker worker = timelines.redoWorker(timelines.objects);
+    private final TestTimelines.Timeline timeline = timelines.timeline();
+    private final TestProbe<GenerationEvent> owner = timelines.safekeepers.kit().createTestProbe();
+
+    StandbyServerTest() throws Exception {}
+
+    @AfterEach
+    void close() throws IOException {
+        timelines.close();
+    }
+
+    private String ask(String... statements) throws SQLException {
+        try (Connection connection = timeline.connect()) {
+            Workload.run(connection, Arrays.copyOf(statements, statements.length - 1));
+            return Workload.ask(connection, statements[statements.length - 1]);
+        }
+    }
+
+    /** Returns the end of all commits so far, once the quorum is known to have them. */
+    private Lsn written(String... statements) throws SQLException {
+        try (Connection connection = timeline.connect()) {
+            Workload.run(connection, statements);
+        }
+        Lsn end = Lsn.parse(ask("SELECT pg_current_wal_flush_lsn()"));
+        await("the quorum position").until(() -> !timeline.quorumPosition().isBefore(end));
+        return end;
+    }
+
+    private ActorRef<GenerationCommand> startStandby() throws SQLException {
+        RedoJob wal = timeline.running(written());
+        GenerationSpec spec = timeline.spec(timeline.generation() + 1, OptionalInt.of(timeline.generation()));
+        ActorRef<GenerationCommand> standby = timelines.safekeepers.kit().spawn(ComputeGeneration.create(spec, timeline.node, owner.getRef()));
+        standby.tell(new GenerationCommand.Recover(new Recovery(wal.history(), wal.end(), wal.sources())));
+        return standby;
+    }
+
+    /** Returns the standby's socket. */
+    private Path awaitReplay(Lsn position) {
+        return next(GenerationEvent.Followed.class, followed -> !followed.replayed().isBefore(position)).readable().orElseThrow().socket().orElseThrow();
+}
+
+private <T extends GenerationEvent> T next(Class<T> kind, Predicate<T> wanted) {
+return kind.cast(owner.fishForMessage(Limits.HANG, event -> kind.isInstance(event) && wanted.test(kind.cast(event)) ? FishingOutcomes.complete() : event instanceof GenerationEvent.Ended ? FishingOutcomes.fail(event.toString()) : FishingOutcomes.continueAndIgnore()).getLast());
+}
+
+    private List<String> keys(String kind) throws IOException {
+        return timelines.objects.list("timelines/" + timeline.base.timeline() + "/" + kind + "/");
+    }
+
+    private static Lsn restartOf(Connection standby, String slot) throws SQLException {
+        return Lsn.parse(Workload.ask(standby, "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = '" + slot + "'"));
+    }
+
+    private static boolean hasLastBlock(Path file) throws IOException {
+        byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+        return IntStream.range(Math.max(0, bytes.length - RelationFile.BLOCK), bytes.length).anyMatch(at -> bytes[at] != 0);
+    }
+
+    @Test
+    void aStandbyIsWarm_switchesSnapshots_andFinishesItsBacklogBeforeItServes() throws Exception {
+        timelines.assumeReadThrough();
+        timeline.start();
+        written(
+                "CREATE EXTENSION amcheck",
+                "CREATE TABLE counted (n int PRIMARY KEY)",
+                "CREATE TABLE read AS SELECT n, md5(n::text) FROM generate_series(1, 20000) n",
+                "CREATE TABLE unread AS TABLE read",
+                "VACUUM (FREEZE, ANALYZE) read, unread");
+        timeline.stop();
+        worker.advance(timeline.job(timeline.prepare()));
+        timeline.start();
+        Path files = timeline.pgdata().resolveSibling(Integer.toString(timeline.generation() + 1));
+        Path read = files.resolve(ask("SELECT count(*) FROM read", "SELECT pg_relation_filepath('read')"));
+        Path unread = files.resolve(ask("SELECT pg_relation_filepath('unread')"));
+        timeline.tell(GenerationCommand.ShareWorkingSet.INSTANCE);
+        await("the writer's list").until(() -> keys("hot").getLast().contains("/%08X-".formatted(timeline.generation())));
+
+        ActorRef<GenerationCommand> standby = startStandby();
+
+        Lsn first = written("INSERT INTO counted SELECT generate_series(1, 1000)");
+        Path socket = awaitReplay(first);
+        await("the blocks that the writer only reads").until(() -> hasLastBlock(read));
+        assertFalse(hasLastBlock(unread));
+        List<String> firstHold = keys("readers");
+        assertEquals(1, firstHold.size());
+
+        try (Connection writer = timeline.connect();
+                Connection agent = TestTimelines.connect(socket, TestTimelines.DATABASE)) {
+            await("the release of old WAL").until(() -> !restartOf(agent, WriterNames.QUORUM_SLOT).isBefore(first));
+            Manifest snapshot = timeline.publish(worker, writer);
+            standby.tell(new GenerationCommand.TimelineAt(snapshot.end(), List.of(), snapshot.end()));
+            await("the switch").until(() -> keys("readers"), holds -> holds.size() == 1 && holds.getFirst().contains("%016X".formatted(snapshot.end().value())));
+            await("the writer's own pin").until(() -> timeline.reads(snapshot));
+
+            Workload.run(agent, "SELECT pg_wal_replay_pause()");
+            await("the pause").until(() -> Workload.ask(agent, "SELECT pg_get_wal_replay_pause_state()").equals("paused"));
+            // The stream has not got this commit yet, because the quorum's actor has not heard of it.
+            Workload.run(writer, "INSERT INTO counted SELECT generate_series(1001, 5000)");
+ writer.abort(Runnable::run);
+ timeline.kill();
+            timeline.takeOver(timeline.prepare(), standby, owner);
+
+            // Own limit: a promotion would end the pause, and a candidate's comes after 100 ms.
+            await("no promotion").during(Duration.ofMillis(500)).until(() -> Workload.ask(agent, "SELECT pg_is_in_recovery()").equals("t"));
+            Workload.run(agent, "SELECT pg_wal_replay_resume()");
+            assertEquals(Optional.empty(), timeline.awaitServing());
+            await("the pin of the new writer").until(() -> timeline.reads(snapshot) && timeline.held().getFirst().contains("/%08X-".formatted(timeline.generation())));
+        }
+
+        assertEquals("5001", ask("INSERT INTO counted VALUES (0)", "SELECT count(*) FROM counted"));
+        try (Connection writer = timeline.connect()) {
+            Workload.checkPages(writer);
+            Manifest own = timeline.publish(worker, writer);
+            await("the new writer's switch").until(() -> timeline.reads(own));
+        }
+        timeline.stop();
+        await("the end of the hold").until(() -> keys("readers").isEmpty());
+    }
+
+    @Test
+    void aStandbyKeepsTheWalOfLogicalSlots_whichContinueAfterItsTakeover() throws Exception {
+        timeline.logical = true;
+        timeline.start();
+        written("CREATE TABLE counted (n int PRIMARY KEY)");
+        ActorRef<GenerationCommand> standby = startStandby();
+        Lsn beforeSlot = written("INSERT INTO counted VALUES (1)");
+        Path socket = awaitReplay(beforeSlot);
+
+        try (Connection agent = TestTimelines.connect(socket, BaseImages.AGENT_DATABASE);
+                Statement statement = agent.createStatement()) {
+            StandbySlots slots = new StandbySlots(true, 0);
+            StandbySlots tooEarly = new StandbySlots(true, 0);
+            assertTrue(slots.advance(statement, beforeSlot));
+            assertEquals(beforeSlot, restartOf(agent, "spg99_keeper"));
+            assertTrue(tooEarly.advance(statement, beforeSlot.plus(1 << 20)));
+
+            Lsn restart = Lsn.parse(ask(
+                    "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')",
+                    "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'feed'"));
+            await("the stored slot").until(() -> Workload.ask(agent, "SELECT count(*) FROM spg99_slots.slot").equals("1"));
+Lsn end = written("CREATE PUBLICATION counts FOR TABLE counted", "INSERT INTO counted VALUES (2)");
+            awaitReplay(end);
+
+            assertTrue(slots.advance(statement, end));
+            assertEquals(restart, restartOf(agent, "spg99_keeper"));
+            assertFalse(tooEarly.advance(statement, end));
+        }
+        timeline.kill();
+        timeline.takeOver(timeline.prepare(), standby, owner);
+        assertEquals(Optional.empty(), timeline.awaitServing());
+
+        assertEquals("2", ask("INSERT INTO counted VALUES (3)", """
+                SELECT count(*) FROM pg_logical_slot_get_binary_changes(
+                    'feed', NULL, NULL, 'proto_version', '1', 'publication_names', 'counts')
+                WHERE chr(get_byte(data, 0)) = 'I'"""));
+        timeline.kill();
+    }
+
+    @Test
+    void aStandbyEndsWhenAnotherServerNeedsItsMemory() throws Exception {
+        timeline.start();
+        startStandby();
+        awaitReplay(written());
+
+        Need whole = new Need(1 << 30, 1 << 30);
+        timeline.node.memory().use(new CapacitySettings(1L << 50, true, Duration.ofHours(1)));
+long used = timeline.node.memory().room().used();
+        timeline.node.memory().use(new CapacitySettings((used + whole.whole() / 2 + whole.whole() / 3) / 9 * 10, true, Duration.ofHours(1)));
+        Charge wake = timeline.node.memory().request(whole, Urgency.WAKE, Instant.now());
+
+        await("the wake").until(() -> wake.admission().isDone());
+        GenerationEvent.Ended ended = next(GenerationEvent.Ended.class, any -> true);
+        assertEquals("another server needs its memory", ended.reason());
+        await("the end of the hold").until(() -> keys("readers").isEmpty());
+        timeline.kill();
+    }
+}

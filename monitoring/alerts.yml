@@ -295,6 +295,15 @@ groups:
           summary: A replication slot on {{ $labels.instance }} was dropped
           description: Its consumer needs a new slot and a new copy of the data.
           runbook_url: operations/alerts.md#spg99slotdropped
+      - alert: Spg99StandbyMissing
+        expr: sum by (job) (spg99_standbys_missing) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: No standby follows in {{ $value }} databases that should have one
+          description: After a crash, such a database needs an ordinary start.
+          runbook_url: operations/alerts.md#spg99standbymissing
       - alert: Spg99JobsBlocked
         expr: max by (job, cause) (spg99_job_blocked_databases) > 0
         for: 10m

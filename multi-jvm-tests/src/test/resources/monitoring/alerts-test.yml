@@ -446,6 +446,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_standbys_missing{job="spg99", instance="db1"}'
+        values: 0+0x9 1+0x19 0+0x40
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 19m}
+      - expr: *firing
+        eval_time: 21m
+        exp_samples: [{labels: '{alertname="Spg99StandbyMissing", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 31m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_job_blocked_databases{job="spg99", instance="db1", cause="lock"}'
         values: 0+0x9 1+0x19 0+0x40
       - *up

@@ -70,5 +70,8 @@ export function hasRoutineReason({ reason = '' }) {
 
 /** Returns the names of the texts that could explain a change, the most exact first. @param {Happening} event */
 export function reasonWords(event) {
+  if (event.kind === 'takeover') {
+    return ['why_takeover'];
+  }
   return [...causesOf(event).map((cause) => `why_${event.to}_${cause}`), `why_${event.from}_${event.to}`, `why_${event.to}`];
 }

@@ -1,5 +1,5 @@
-// The tab Replication: read replicas with their DSN and lag, logical replication with its slots, and the Safekeeper group.
-// It wakes nothing.
+// The tab Replication: read replicas with their DSN and lag, the standby, logical replication with its slots, and the
+// Safekeeper group. It wakes nothing.
 
 import { html, nothing } from 'lit-html';
 import { get, patch, pathOf } from './api.js';
@@ -27,6 +27,21 @@ function slotsView(slots) {
     size(slot.retained_bytes),
   ]);
   return listView(['name', 'slot_plugin', 'slot_consumer', 'reader_lag', 'slot_retained'], rows);
+}
+
+/** @param {Database} database */
+function standbyView({ standby, standby_state: state, standby_node: node, standby_lag_seconds: lag }) {
+  if (!standby) {
+    return nothing;
+  }
+  return html`<section class="card">
+    <h2>${t('standby')}</h2>
+    <p class="hint">${t(`standby_${state}`)}</p>
+    <dl class="figures">
+      ${node === null ? nothing : html`<div><dt>${t('standby_node')}</dt><dd>${node}</dd></div>`}
+      ${lag === null ? nothing : html`<div><dt>${t('reader_lag')}</dt><dd>${milliseconds(lag * 1000)}</dd></div>`}
+    </dl>
+  </section>`;
 }
 
 export class ReplicationPage {
@@ -89,7 +104,8 @@ export class ReplicationPage {
     if (!database) {
       return loadingView();
     }
-    return html`${this.replicasView(database)} ${this.logicalView(database)} ${placementView(database, this.groups, () => this.host.load())}`;
+    return html`${this.replicasView(database)} ${standbyView(database)} ${this.logicalView(database)}
+      ${placementView(database, this.groups, () => this.host.load())}`;
   }
 
   /** @param {Database} database */

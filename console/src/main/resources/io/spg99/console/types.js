@@ -33,6 +33,10 @@
  * @property {number} replicas the most that may run
  * @property {number} replicas_running
  * @property {number | null} replica_lag_seconds
+ * @property {boolean} [standby]
+ * @property {'none' | 'starting' | 'following'} standby_state
+ * @property {string | null} standby_node
+ * @property {number | null} standby_lag_seconds
  * @property {string | null} read_dsn without the password
  * @property {string[]} [allowed_addresses]
  * @property {number | null} [max_storage_bytes]

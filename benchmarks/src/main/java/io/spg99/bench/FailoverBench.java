@@ -1,7 +1,6 @@
 package io.spg99.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.MachineCluster;
 import io.spg99.tests.process.Machines;
 import java.io.IOException;
@@ -36,7 +35,20 @@ final class FailoverBench extends Benchmark {
     private static final String DATABASE = "app";
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    @Option(names = "--rounds", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--rows", split = ",", paramLabel = "ROW", defaultValue = "idle",
+ description = "idle: one client; busy: scattered updates, also with a crash of PostgreSQL; wake: the cost of the setting standby (default: ${DEFAULT-VALUE}).")
+ private List<Row> rows = List.of();
+
+ @Option(names = "--sizes", split = ",", paramLabel = "SIZE", defaultValue = "1500MB,7500MB", description = "Sizes of the tables for busy and wake (default: ${DEFAULT-VALUE}).")
+ private List<String> sizes = List.of();
+
+ @Option(names = "--standby", split = ",", paramLabel = "VALUE", defaultValue = "true,false", description = "Values of the setting standby for busy (default: ${DEFAULT-VALUE}).")
+ private List<String> standby = List.of();
+
+ @Option(names = "--seconds", description = "Load before each fault of busy. The rate afterwards is that of at most ten seconds (default: ${DEFAULT-VALUE}).")
+ private int seconds = 60;
+
+ @Option(names = "--rounds", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
     private int rounds = 5;
 
     @Option(
@@ -44,7 +56,7 @@ final class FailoverBench extends Benchmark {
             split = ",",
             paramLabel = "FAULT",
             description = "What happens to the machine: killed, cut, frozen (default: all).")
-    private Set<Fault> faults = EnumSet.allOf(Fault.class);
+    private Set<MachineLoss> faults = EnumSet.allOf(MachineLoss.class);
 
     @Option(
             names = "--set",
@@ -52,51 +64,7 @@ final class FailoverBench extends Benchmark {
             description = "A setting of all nodes, such as pekko.cluster.failure-detector.heartbeat-interval=1s.")
     private List<String> settings = List.of();
 
-    private enum Fault {
-        KILLED("its power fails") {
-            @Override
-            void strike(Machines machines, int machine) throws IOException {
-                machines.kill(machine);
-            }
-
-            @Override
-            void end(MachineCluster cluster, int machine) {
-                cluster.node(machine).startAgain();
-            }
-        },
-        CUT("its link is cut") {
-            @Override
-            void strike(Machines machines, int machine) throws IOException {
-                machines.cut(machine);
-            }
-
-            @Override
-            void end(MachineCluster cluster, int machine) throws IOException {
-                cluster.machines().heal(machine);
-            }
-        },
-        FROZEN("it stands still") {
-            @Override
-            void strike(Machines machines, int machine) throws IOException {
-                machines.freeze(machine);
-            }
-
-            @Override
-            void end(MachineCluster cluster, int machine) throws IOException {
-                cluster.machines().thaw(machine);
-            }
-        };
-
-        private final String words;
-
-        Fault(String words) {
-            this.words = words;
-        }
-
-        abstract void strike(Machines machines, int machine) throws IOException;
-
-        abstract void end(MachineCluster cluster, int machine) throws IOException;
-    }
+    enum Row { IDLE, BUSY, WAKE }
 
     /** Something that takes a moment and may fail. */
     private interface Step {
@@ -104,26 +72,61 @@ final class FailoverBench extends Benchmark {
     }
 
     @Override
+void checkOptions() {
+sizes.forEach(size -> PgBenchTables.megabytes(spec, size));
+refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
+refuseIf(!List.of("true", "false").containsAll(standby), "--standby takes true and false");
+}
+
+@Override
     void measure(Path directory) throws Exception {
         if (!Machines.allowed()) {
             throw new IllegalStateException("needs root, for network namespaces");
         }
         System.out.println("starting eight nodes and PostgreSQL with a standby in " + directory);
-        Map<Fault, Samples> ours = new EnumMap<>(Fault.class);
-        Samples stock = new Samples();
-        try (MachineCluster cluster = MachineCluster.start(directory.resolve("cluster"), String.join("\n", settings));
-                StockPair pair = new StockPair(directory.resolve("stock"))) {
+        try (MachineCluster cluster = MachineCluster.start(directory.resolve("cluster"), String.join("\n", settings))) {
             JsonNode tenant = Fleet.created(cluster.api(1).post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}"));
+            if (rows.contains(Row.IDLE)) {
+                measureIdle(cluster, tenant, directory);
+            }
+            if (rows.contains(Row.BUSY) || rows.contains(Row.WAKE)) {
+                for (String size : sizes) {
+                    measureSize(cluster, tenant, PgBenchTables.megabytes(spec, size), directory);
+                }
+            }
+        }
+    }
+
+    private void measureSize(MachineCluster cluster, JsonNode tenant, int megabytes, Path directory) throws Exception {
+        System.out.println("a database of " + megabytes + " MB");
+        BusyFailover busy = new BusyFailover(cluster, tenant, PgBenchTables.accounts(megabytes), rounds, Duration.ofSeconds(seconds));
+        busy.fill();
+        if (rows.contains(Row.WAKE)) {
+            busy.wakes();
+        }
+        if (rows.contains(Row.BUSY)) {
+            for (String value : standby) {
+                busy.losses(Boolean.parseBoolean(value), faults);
+            }
+            busy.stock(directory.resolve("stock" + megabytes));
+        }
+        busy.delete();
+    }
+
+    private void measureIdle(MachineCluster cluster, JsonNode tenant, Path directory) throws Exception {
+        Map<MachineLoss, Samples> ours = new EnumMap<>(MachineLoss.class);
+        Samples stock = new Samples();
+        try (StockPair pair = new StockPair(directory.resolve("stock"), Map.of())) {
             Fleet.created(cluster.api(1).post("/v2/tenants/" + TENANT + "/dbs", "{\"name\": \"" + DATABASE + "\"}"));
             Client client = new Client(
                     cluster.jdbcUrl(DATABASE, MachineCluster.GATEWAY),
                     tenant.path("pg_user").asText(),
                     tenant.path("pg_password").asText());
             for (int round = 1; round <= rounds; round++) {
-                for (Fault fault : faults) {
+                for (MachineLoss fault : faults) {
                     Duration pause = lose(cluster, fault, client);
                     ours.computeIfAbsent(fault, kind -> new Samples()).add(pause);
-                    Duration other = pair.promote();
+                    Duration other = promote(pair);
                     stock.add(other);
                     System.out.printf(
                             "round %d: %-16s %6d ms, stock %6d ms%n",
@@ -146,7 +149,7 @@ final class FailoverBench extends Benchmark {
         MachineCluster.removeNetwork();
     }
 
-    private static Duration lose(MachineCluster cluster, Fault fault, Client client) throws Exception {
+    private static Duration lose(MachineCluster cluster, MachineLoss fault, Client client) throws Exception {
         // The end of the previous fault may have broken the client's connection.
         client.pause(() -> {});
         int machine = cluster.writersMachine(1, TENANT, DATABASE);
@@ -190,52 +193,12 @@ final class FailoverBench extends Benchmark {
         }
     }
 
-    /** A primary, and a standby that has all it acknowledges. */
-    private static final class StockPair implements AutoCloseable {
-
-        private static final String NAME = "standby";
-
-        private final Path directory;
-        private LocalPostgres primary;
-        private @Nullable LocalPostgres standby;
-        private int made;
-
-        StockPair(Path directory) throws IOException {
-            this.directory = directory;
-            this.primary = LocalPostgres.create(directory.resolve("first"));
-        }
-
-        Duration promote() throws IOException, SQLException, InterruptedException {
-            made++;
-            LocalPostgres next = primary.standby(directory.resolve("standby" + made), NAME);
-            standby = next;
-            primary.set("synchronous_standby_names", NAME);
-            primary.start();
-            next.launch();
-            // Returns when the standby has it.
-            CommonSteps.executeAndClose(primary.connect(), "CREATE TABLE IF NOT EXISTS lost (at timestamptz)");
-            Client client = new Client(
-                    "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/postgres?sslmode=disable&targetServerType=primary"
-                            .formatted(primary.port(), next.port()),
-                    "local",
-                    "");
-            client.commit();
-            Duration pause = client.pause(() -> {
-                primary.kill();
-                CommonSteps.executeAndClose(next.connect(), "SELECT pg_promote()");
-            });
-            next.stop();
-            primary = next;
-            standby = null;
-            return pause;
-        }
-
-        @Override
-        public void close() throws IOException {
-            if (standby != null) {
-                standby.close();
-            }
-            primary.close();
-        }
+    private static Duration promote(StockPair pair) throws IOException, SQLException, InterruptedException {
+        pair.start();
+        Client client = new Client(pair.jdbcUrl(), "local", "");
+        client.commit();
+        Duration pause = client.pause(pair::failOver);
+        pair.stop();
+        return pause;
     }
 }

@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /** A database with pgbench's tables that {@link BranchBench} copies. */
-interface Parent {
+interface Parent extends TpcbClients.Login {
 
     /** Only a hang reaches it, also with many gigabytes. */
     Duration LIMIT = Duration.ofMinutes(20);
@@ -18,7 +18,7 @@ interface Parent {
 
     int accounts();
 
-    Connection connect() throws SQLException;
+    
 
     void fill() throws IOException, SQLException;
 

@@ -31,7 +31,12 @@ final class TpcbClients implements AutoCloseable {
         void run(Connection connection, SplittableRandom random) throws SQLException;
     }
 
-    private final Parent database;
+    @FunctionalInterface
+interface Login {
+Connection connect() throws SQLException;
+}
+
+private final Login database;
     private final Transaction transaction;
     private final Duration thinkTime;
     private final List<Thread> threads;
@@ -47,7 +52,7 @@ final class TpcbClients implements AutoCloseable {
     private long longestPause;
     private long commits;
 
-    private TpcbClients(Parent database, int clients, Duration thinkTime, Transaction transaction) {
+    private TpcbClients(Login database, int clients, Duration thinkTime, Transaction transaction) {
         this.transaction = transaction;
         this.thinkTime = thinkTime;
         this.database = database;
@@ -65,7 +70,7 @@ final class TpcbClients implements AutoCloseable {
         return start(database, clients, (connection, random) -> transact(connection, random, database.accounts()));
     }
 
-    static TpcbClients start(Parent database, Load clients, Transaction transaction) {
+    static TpcbClients start(Login database, Load clients, Transaction transaction) {
         TpcbClients load = new TpcbClients(database, clients.count(), clients.thinkTime(), transaction);
         load.threads.forEach(Thread::start);
         load.awaitCommits();

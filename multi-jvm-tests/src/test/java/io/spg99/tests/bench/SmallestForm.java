@@ -246,11 +246,16 @@ enum SmallestForm {
     /** With the shipped failure detector, a busy machine would also remove nodes that are only late. */
     FAILOVER(
             Subject.CLUSTERS,
-            "failover --faults killed --rounds 1 --set pekko.cluster.failure-detector.heartbeat-interval=1s"
+            "failover --rows idle,busy,wake --sizes 1MB --standby true --seconds 1 --faults killed --rounds 1" + " --set pekko.cluster.failure-detector.heartbeat-interval=1s"
                     + " --set pekko.cluster.failure-detector.acceptable-heartbeat-pause=6s",
             """
             its power fails # # #
-            stock, by hand # #""");
+            stock, by hand # #
+            wake to a row: without a standby # ms, with one # ms, ratio #
+            with a standby, PostgreSQL crashes: pause median # ms, longest # ms; then # of the earlier rate
+            with a standby, its power fails: pause median # ms, longest # ms; then # of the earlier rate
+            the standby took over in # of 2 faults
+            stock, promoted by hand: pause median # ms, longest # ms; then # of the earlier rate""");
 
     /** Each has one test class. The classes cost about the same CPU time. */
     enum Subject {

@@ -21,7 +21,7 @@ enum Step {
     PRELOAD(ServerSteps::preload),
     SLEEP(ServerSteps::sleep),
     SCALE(ServerSteps::scale),
-    KILL_WRITER(ServerSteps::killWriter),
+    KILL_WRITER(ServerSteps::killWriter), TAKE_OVER(ServerSteps::takeOver),
     READ_REPLICA(ServerSteps::readReplica),
     SET_LIMIT(ServerSteps::setLimit),
     UNDELETE(ServerSteps::deleteAndUndelete),

@@ -30,7 +30,7 @@ final class TwoGroups implements AutoCloseable {
     /** No step ends a node. The steps change sizes in quick succession, and try passwords that must fail. */
     private static final String SETTINGS = """
             pekko.cluster.failure-detector { heartbeat-interval = 2s, acceptable-heartbeat-pause = 1m }
-            spg99.lifecycle.handoff { cooldown = 1s, retry-max = 2s }
+            spg99.lifecycle.handoff { cooldown = 1s, retry-max = 2s, takeover-stall = 14s }
             spg99.gateway.login-backoff.free-failures = 1000000
             spg99.lineage.chunk = 2
             """;

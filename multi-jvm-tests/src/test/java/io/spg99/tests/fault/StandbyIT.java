@@ -1,0 +1,180 @@
+package io.spg99.tests.fault;
+
+import static io.spg99.tests.fault.ReadSession.eventually;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
+import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.PostgresProcesses;
+import io.spg99.tests.process.ProcessSignal;
+import io.spg99.tests.process.Standbys;
+import io.spg99.tests.process.WriterAgent;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
+
+/** A database's standby from end to end, on one machine. {@code StandbyFaultsIT} loses machines. */
+@Slow
+
+@ExtendWith(SharedPlatform.class)
+@ResourceLock(SharedPlatform.LOCK)
+class StandbyIT {
+
+    private static final String RUNS = "SELECT count(*) FROM cron.job_run_details WHERE status = 'succeeded'";
+
+    private final Platform platform;
+    private final TestDatabase database;
+    private final Standbys standbys;
+
+    StandbyIT(Platform platform) throws Exception {
+        this.platform = platform;
+        this.database = platform.createDatabase(",\"standby\":true,\"logical_replication\":true,\"replicas\":1");
+        this.standbys = new Standbys(platform.dev().api(), database.tenant(), database.name(), Limits.HANG);
+    }
+
+    @Test
+    void givenClientsOfEveryKind_whenTheWriterCrashes_thenTheStandbyTakesOverAndAllOfThemGoOn() throws Exception {
+        database.execute(
+                "CREATE TABLE item (id serial)",
+                "CREATE USER clerk PASSWORD 'first'",
+                "CREATE EXTENSION pg_cron",
+                "SELECT cron.schedule('tick', '1 second', 'SELECT')",
+                "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')");
+        try (Ledger ledger = database.openLedger(4, 50);
+                Connection idle = database.connect();
+                Statement statement = idle.createStatement();
+                ReadSession reader = new ReadSession(database)) {
+            statement.execute("SET application_name = 'kept'");
+            statement.execute("LISTEN news");
+            reader.awaitReplica(any -> true);
+            int rounds = Rounds.of(1, 10);
+            for (int round = 1; round <= rounds; round++) {
+                standbys.awaitFollowing();
+                database.execute("ALTER ROLE clerk PASSWORD 'round" + round + "'", "INSERT INTO item DEFAULT VALUES");
+
+                takeOver();
+
+                ledger.awaitProgress(50);
+                statement.execute("SELECT pg_notify('news', current_setting('application_name'))");
+                PGNotification[] heard = idle.unwrap(PGConnection.class).getNotifications(Limits.HANG_SECONDS * 1000);
+                assertEquals("kept", heard[0].getParameter());
+                DriverManager.getConnection(database.url(), "clerk", "round" + round).close();
+                long runs = database.number(RUNS);
+                eventually("a run of the job").until(() -> database.number(RUNS) > runs);
+                long generation = database.generation();
+                reader.awaitReplica(server -> server.generation() == generation);
+                reader.await("SELECT count(DISTINCT id) = " + round + " FROM item");
+            }
+            ledger.stop();
+            ledger.verify();
+            assertEquals(rounds, database.number("SELECT count(*) FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data LIKE 'table public.item:%'"));
+        }
+    }
+
+    @Test
+    @LongRunning
+    void givenAFrozenStandby_whenTheWriterWorksAndThenCrashes_thenNoCommitWaitsAndAnOrdinaryStartFollows() throws Exception {
+        try (Ledger ledger = database.openLedger(4, 50)) {
+            long generation = standbys.awaitFollowing().path("generation").asLong();
+            List<Long> frozen = standbysProcesses();
+            try {
+                send(ProcessSignal.STOP, frozen);
+                ledger.awaitProgress(200);
+
+                killWriter();
+
+                ledger.awaitProgress(50);
+                standbys.awaitFollowingAfter(generation);
+            } finally {
+                send(ProcessSignal.CONT, frozen);
+            }
+            assertEquals(0, standbys.takeovers());
+            ledger.stop();
+            ledger.verify();
+        }
+    }
+
+    @Test
+    @LongRunning
+    void givenAStandby_whenItCrashes_thenNoClientNoticesAndTheNextOneTakesOver() throws Exception {
+        try (Ledger ledger = database.openLedger(4, 50)) {
+            standbys.awaitFollowing();
+
+            send(ProcessSignal.KILL, standbysProcesses());
+
+            database.await(view -> !view.path("standby_state").asText().equals("following"));
+            standbys.awaitFollowing();
+            assertEquals(Map.of(), ledger.failures());
+            takeOver();
+            ledger.awaitProgress(50);
+            ledger.stop();
+            ledger.verify();
+            database.amcheck();
+        }
+    }
+
+    @Test
+    @LongRunning
+    void givenAStandby_whenTheDatabaseIsBranchedRestoredAndStopped_thenNoStandbyOutlivesItsWriter() throws Exception {
+        database.execute("CREATE TABLE item AS SELECT 1 AS id");
+        Instant before = Instant.now();
+        database.execute("DELETE FROM item");
+        standbys.awaitFollowing();
+        List<Long> first = standbysProcesses();
+
+        assertFalse(database.branch("copy", "now").describe().path("standby").asBoolean());
+        database.restore(before);
+
+        assertEquals(1, database.number("SELECT count(*) FROM item"));
+        eventually("the end of the first standby").until(() -> Collections.disjoint(first, database.processes()));
+        standbys.awaitFollowing();
+        takeOver();
+        assertEquals(1, database.number("SELECT count(*) FROM item"));
+        standbys.awaitFollowing();
+        database.stop();
+        eventually("the end of all servers").until(() -> database.processes().isEmpty());
+    }
+
+    private void takeOver() throws IOException {
+        int before = standbys.takeovers();
+        killWriter();
+        eventually("the takeover").until(() -> standbys.takeovers() > before);
+    }
+
+    private Path writersDirectory() throws IOException {
+        return WriterAgent.of(platform.data(), database.id(), database.generation()).directory();
+    }
+
+    private void killWriter() throws IOException {
+        ProcessSignal.KILL.send(PostgresProcesses.postmasterIn(writersDirectory()));
+    }
+
+    /** No replica may run. */
+    private List<Long> standbysProcesses() throws IOException {
+        Path writer = writersDirectory();
+        List<Long> others = database.processes().stream().filter(pid -> !PostgresProcesses.workingDirectory(pid).startsWith(writer)).toList();
+        assertFalse(others.isEmpty());
+        return others;
+    }
+
+    private static void send(ProcessSignal signal, List<Long> processes) throws IOException {
+        for (long pid : processes) {
+            signal.send(pid);
+        }
+    }
+}

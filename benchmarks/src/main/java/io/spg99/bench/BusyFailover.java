@@ -62,8 +62,23 @@ final class BusyFailover {
     }
 
     void fill() throws IOException, SQLException {
-        Fleet.created(cluster.api(1).post("/v2/tenants/" + tenant + "/dbs", "{\"name\": \"%s\", \"size\": \"L2\", \"idle_timeout\": \"never\"}".formatted(name)));
-        Map<String, String> login = Map.of("PGHOST", cluster.machines().address(MachineCluster.GATEWAY), "PGPORT", "6432", "PGUSER", user, "PGPASSWORD", password, "PGDATABASE", name, "PGSSLMODE", "require");
+        Fleet.created(cluster.api(1)
+                .post(
+                        "/v2/tenants/" + tenant + "/dbs",
+                        "{\"name\": \"%s\", \"size\": \"L2\", \"idle_timeout\": \"never\"}".formatted(name)));
+        Map<String, String> login = Map.of(
+                "PGHOST",
+                cluster.machines().address(MachineCluster.GATEWAY),
+                "PGPORT",
+                "6432",
+                "PGUSER",
+                user,
+                "PGPASSWORD",
+                password,
+                "PGDATABASE",
+                name,
+                "PGSSLMODE",
+                "require");
         try (Connection connection = connect()) {
             PgBenchTables.fill(new PgBench(name, login), connection, accounts);
         }
@@ -91,7 +106,9 @@ final class BusyFailover {
             without.add(wake(false));
             with.add(wake(true));
         }
-        System.out.printf("wake to a row: without a standby %.0f ms, with one %.0f ms, ratio %.2f%n", without.medianMillis(), with.medianMillis(), with.medianMillis() / without.medianMillis());
+        System.out.printf(
+                "wake to a row: without a standby %.0f ms, with one %.0f ms, ratio %.2f%n",
+                without.medianMillis(), with.medianMillis(), with.medianMillis() / without.medianMillis());
     }
 
     private Duration wake(boolean hasStandby) throws SQLException {
@@ -117,7 +134,9 @@ final class BusyFailover {
             int machine = awaitWriter(hasStandby);
             String id = cluster.api(1).database(tenant, name).path("id").asText();
             long postmaster = PostgresProcesses.postmaster(cluster.data(machine), id);
-            crashes.add(measure(this::connect, () -> ProcessHandle.of(postmaster).orElseThrow().destroyForcibly()));
+            crashes.add(measure(
+                    this::connect,
+                    () -> ProcessHandle.of(postmaster).orElseThrow().destroyForcibly()));
         }
         print(kind + "PostgreSQL crashes", crashes);
         for (MachineLoss loss : losses) {
@@ -131,13 +150,15 @@ final class BusyFailover {
             print(kind + loss.words, outcomes);
         }
         if (hasStandby) {
-            System.out.printf("the standby took over in %d of %d faults%n", standbys().takeovers(), rounds * (1 + losses.size()));
+            System.out.printf(
+                    "the standby took over in %d of %d faults%n", standbys().takeovers(), rounds * (1 + losses.size()));
         }
     }
 
     /** Returns the writer's machine. */
     private int awaitWriter(boolean hasStandby) throws InterruptedException {
-        CommonSteps.untilCommitted(System.nanoTime(), Parent.LIMIT, () -> CommonSteps.executeAndClose(connect(), "SELECT"));
+        CommonSteps.untilCommitted(
+                System.nanoTime(), Parent.LIMIT, () -> CommonSteps.executeAndClose(connect(), "SELECT"));
         if (hasStandby) {
             standbys().awaitFollowing();
         }
@@ -164,7 +185,8 @@ final class BusyFailover {
         print("stock, promoted by hand", outcomes);
     }
 
-    private Outcome measure(TpcbClients.Login login, Fault fault) throws IOException, SQLException, InterruptedException {
+    private Outcome measure(TpcbClients.Login login, Fault fault)
+            throws IOException, SQLException, InterruptedException {
         long expected;
         try (Connection connection = login.connect()) {
             expected = Ledger.commits(connection);
@@ -198,6 +220,8 @@ final class BusyFailover {
     private static void print(String row, List<Outcome> outcomes) {
         Samples pauses = new Samples();
         outcomes.forEach(outcome -> pauses.add(outcome.pause()));
-        System.out.printf("%s: pause median %.0f ms, longest %.0f ms; then %.2f of the earlier rate%n", row, pauses.medianMillis(), pauses.percentileMillis(100), Samples.median(outcomes, Outcome::rate));
+        System.out.printf(
+                "%s: pause median %.0f ms, longest %.0f ms; then %.2f of the earlier rate%n",
+                row, pauses.medianMillis(), pauses.percentileMillis(100), Samples.median(outcomes, Outcome::rate));
     }
 }

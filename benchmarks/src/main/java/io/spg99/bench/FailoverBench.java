@@ -35,20 +35,38 @@ final class FailoverBench extends Benchmark {
     private static final String DATABASE = "app";
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    @Option(names = "--rows", split = ",", paramLabel = "ROW", defaultValue = "idle",
- description = "idle: one client; busy: scattered updates, also with a crash of PostgreSQL; wake: the cost of the setting standby (default: ${DEFAULT-VALUE}).")
- private List<Row> rows = List.of();
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            defaultValue = "idle",
+            description =
+                    "idle: one client; busy: scattered updates, also with a crash of PostgreSQL; wake: the cost of the setting standby (default: ${DEFAULT-VALUE}).")
+    private List<Row> rows = List.of();
 
- @Option(names = "--sizes", split = ",", paramLabel = "SIZE", defaultValue = "1500MB,7500MB", description = "Sizes of the tables for busy and wake (default: ${DEFAULT-VALUE}).")
- private List<String> sizes = List.of();
+    @Option(
+            names = "--sizes",
+            split = ",",
+            paramLabel = "SIZE",
+            defaultValue = "1500MB,7500MB",
+            description = "Sizes of the tables for busy and wake (default: ${DEFAULT-VALUE}).")
+    private List<String> sizes = List.of();
 
- @Option(names = "--standby", split = ",", paramLabel = "VALUE", defaultValue = "true,false", description = "Values of the setting standby for busy (default: ${DEFAULT-VALUE}).")
- private List<String> standby = List.of();
+    @Option(
+            names = "--standby",
+            split = ",",
+            paramLabel = "VALUE",
+            defaultValue = "true,false",
+            description = "Values of the setting standby for busy (default: ${DEFAULT-VALUE}).")
+    private List<String> standby = List.of();
 
- @Option(names = "--seconds", description = "Load before each fault of busy. The rate afterwards is that of at most ten seconds (default: ${DEFAULT-VALUE}).")
- private int seconds = 60;
+    @Option(
+            names = "--seconds",
+            description =
+                    "Load before each fault of busy. The rate afterwards is that of at most ten seconds (default: ${DEFAULT-VALUE}).")
+    private int seconds = 60;
 
- @Option(names = "--rounds", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--rounds", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
     private int rounds = 5;
 
     @Option(
@@ -64,7 +82,11 @@ final class FailoverBench extends Benchmark {
             description = "A setting of all nodes, such as pekko.cluster.failure-detector.heartbeat-interval=1s.")
     private List<String> settings = List.of();
 
-    enum Row { IDLE, BUSY, WAKE }
+    enum Row {
+        IDLE,
+        BUSY,
+        WAKE
+    }
 
     /** Something that takes a moment and may fail. */
     private interface Step {
@@ -72,13 +94,13 @@ final class FailoverBench extends Benchmark {
     }
 
     @Override
-void checkOptions() {
-sizes.forEach(size -> PgBenchTables.megabytes(spec, size));
-refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
-refuseIf(!List.of("true", "false").containsAll(standby), "--standby takes true and false");
-}
+    void checkOptions() {
+        sizes.forEach(size -> PgBenchTables.megabytes(spec, size));
+        refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
+        refuseIf(!List.of("true", "false").containsAll(standby), "--standby takes true and false");
+    }
 
-@Override
+    @Override
     void measure(Path directory) throws Exception {
         if (!Machines.allowed()) {
             throw new IllegalStateException("needs root, for network namespaces");
@@ -99,7 +121,8 @@ refuseIf(!List.of("true", "false").containsAll(standby), "--standby takes true a
 
     private void measureSize(MachineCluster cluster, JsonNode tenant, int megabytes, Path directory) throws Exception {
         System.out.println("a database of " + megabytes + " MB");
-        BusyFailover busy = new BusyFailover(cluster, tenant, PgBenchTables.accounts(megabytes), rounds, Duration.ofSeconds(seconds));
+        BusyFailover busy = new BusyFailover(
+                cluster, tenant, PgBenchTables.accounts(megabytes), rounds, Duration.ofSeconds(seconds));
         busy.fill();
         if (rows.contains(Row.WAKE)) {
             busy.wakes();

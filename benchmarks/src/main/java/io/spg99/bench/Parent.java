@@ -18,8 +18,6 @@ interface Parent extends TpcbClients.Login {
 
     int accounts();
 
-    
-
     void fill() throws IOException, SQLException;
 
     /** Returns when it does no more work for what was written to it. */

@@ -44,7 +44,10 @@ final class StockPair implements AutoCloseable {
         primary.set("synchronous_standby_names", NAME);
         primary.start();
         next.launch();
-        CommonSteps.executeAndClose(primary.connect(), "CREATE TABLE IF NOT EXISTS lost (at timestamptz)", "INSERT INTO lost VALUES (now())");
+        CommonSteps.executeAndClose(
+                primary.connect(),
+                "CREATE TABLE IF NOT EXISTS lost (at timestamptz)",
+                "INSERT INTO lost VALUES (now())");
     }
 
     /** Leads to whichever server accepts writes. */

@@ -32,11 +32,11 @@ final class TpcbClients implements AutoCloseable {
     }
 
     @FunctionalInterface
-interface Login {
-Connection connect() throws SQLException;
-}
+    interface Login {
+        Connection connect() throws SQLException;
+    }
 
-private final Login database;
+    private final Login database;
     private final Transaction transaction;
     private final Duration thinkTime;
     private final List<Thread> threads;

@@ -32,7 +32,10 @@ final class DatabaseSummary {
             "logical_replication",
             "replicas",
             "replicas_running",
-            "replica_lag_seconds", "standby_state", "standby_node", "standby_lag_seconds",
+            "replica_lag_seconds",
+            "standby_state",
+            "standby_node",
+            "standby_lag_seconds",
             "active_connections",
             "storage_bytes",
             "history_bytes",
@@ -118,7 +121,7 @@ final class DatabaseSummary {
             case "allowed_addresses" -> !database.items(field).isEmpty();
             case "replicas", "replicas_running" -> database.number("replicas") > 0;
             case "standby_state" -> database.isTrue("standby");
-case "restoring", "logical_replication" -> database.isTrue(field);
+            case "restoring", "logical_replication" -> database.isTrue(field);
             default -> true;
         };
     }

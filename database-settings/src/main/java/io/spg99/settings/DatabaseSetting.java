@@ -67,7 +67,11 @@ public enum DatabaseSetting {
             new WidensAccess("lets consumers read all changes"),
             new OldestFormat(5)),
     REPLICAS(new ValueType.Count(5), "0", "The most read replicas that may run: 0 to 5.", new OldestFormat(5)),
-    STANDBY(new ValueType.Flag(), "false", "Whether a second server follows, and takes over after a crash.", new OldestFormat(13)),
+    STANDBY(
+            new ValueType.Flag(),
+            "false",
+            "Whether a second server follows, and takes over after a crash.",
+            new OldestFormat(13)),
     MAX_STORAGE_BYTES(
             ByteLimit.SIZE,
             "none",

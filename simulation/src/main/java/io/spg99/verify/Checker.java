@@ -493,9 +493,14 @@ final class Checker {
 
     /** A standby cannot undo what it has replayed, so its generation must begin with all of that. */
     void keeps(QuorumReply.Prepared answer, WalHistory replayed, Lsn end) {
-        if (!whole(replayed).commonEnd(end, whole(answer.history()), answer.end()).equals(end)) {
-            throw new Violation("W4", "generation=%d begins at %s with history %s, but its standby has replayed %s up to %s"
-                    .formatted(answer.generation(), answer.end(), terms(answer.history()), terms(replayed), end));
+        if (!whole(replayed)
+                .commonEnd(end, whole(answer.history()), answer.end())
+                .equals(end)) {
+            throw new Violation(
+                    "W4",
+                    "generation=%d begins at %s with history %s, but its standby has replayed %s up to %s"
+                            .formatted(
+                                    answer.generation(), answer.end(), terms(answer.history()), terms(replayed), end));
         }
     }
 

@@ -56,11 +56,11 @@ final class Coverage {
         OWNERS_CRASHED,
         WRITERS_CRASHED,
         ORDERLY_STOPS,
- TAKEOVERS,
- /** A new owner has found the standby of an earlier one, whose writer may still run. */
- STANDBYS_ADOPTED,
- TAKEOVERS_REFUSED,
- STANDBYS_LOST_IN_A_TAKEOVER,
+        TAKEOVERS,
+        /** A new owner has found the standby of an earlier one, whose writer may still run. */
+        STANDBYS_ADOPTED,
+        TAKEOVERS_REFUSED,
+        STANDBYS_LOST_IN_A_TAKEOVER,
         PARTITIONS,
         CONNECTIONS_RESET,
         MESSAGES_LOST,

@@ -126,9 +126,9 @@ final class OwnerSim implements Owner {
                 }
             }
             case QuorumEvent.Advanced advanced -> {
- if (world.hasStandbys() && !advanced.over()) {
- scheduler.at(instance, scheduler.jitter(), () -> keepStandby(advanced));
- }
+                if (world.hasStandbys() && !advanced.over()) {
+                    scheduler.at(instance, scheduler.jitter(), () -> keepStandby(advanced));
+                }
                 scheduler.at(
                         null,
                         scheduler.between(1, 2000) * Scheduler.MILLI,
@@ -149,7 +149,9 @@ final class OwnerSim implements Owner {
         standby = standby.filter(StandbySim::isAlive);
         standby.ifPresent(running -> running.expect(wal.sources()));
         ArchiveSim.Snapshot snapshot = world.archive().newest();
-        if (standby.isEmpty() && !snapshot.position().isAfter(wal.end()) && snapshot.history().last().generation() <= generation) {
+        if (standby.isEmpty()
+                && !snapshot.position().isAfter(wal.end())
+                && snapshot.history().last().generation() <= generation) {
             journaled = world.nextGeneration(journaled);
             scheduler.say(() -> "starts the standby " + journaled);
             standby = Optional.of(new StandbySim(world, journaled, snapshot, wal));
@@ -251,9 +253,9 @@ final class OwnerSim implements Owner {
             case QuorumReply.Prepared prepared -> startWriter(prepared);
             case QuorumReply.Superseded superseded -> {
                 world.coverage().count(Visited.GENERATIONS_SUPERSEDED);
- if (isTakingOver()) {
- world.coverage().count(Visited.TAKEOVERS_REFUSED);
- }
+                if (isTakingOver()) {
+                    world.coverage().count(Visited.TAKEOVERS_REFUSED);
+                }
                 giveUp();
                 later(scheduler.chance(0.5) ? 1 : 1500, () -> startGeneration(superseded.promised()));
             }
@@ -294,7 +296,10 @@ final class OwnerSim implements Owner {
         if (instance.isAlive() && ended == writer) {
             writer = null;
             ready = false;
-            scheduler.at(instance, scheduler.jitter(), () -> quorum.onCommand(new QuorumCommand.Release(ended.generation())));
+            scheduler.at(
+                    instance,
+                    scheduler.jitter(),
+                    () -> quorum.onCommand(new QuorumCommand.Release(ended.generation())));
             if (standby.isPresent()) {
                 later(5, this::takeOver);
             } else {
@@ -305,8 +310,8 @@ final class OwnerSim implements Owner {
 
     /** This generation will not be: its writer, if there is one, goes. */
     private void giveUp() {
- standby.ifPresent(StandbySim::kill);
- standby = Optional.empty();
+        standby.ifPresent(StandbySim::kill);
+        standby = Optional.empty();
         WriterSim running = writer;
         writer = null;
         ready = false;

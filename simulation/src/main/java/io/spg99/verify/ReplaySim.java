@@ -31,7 +31,8 @@ final class ReplaySim {
             throw new Violation("one history", server + " does not begin with what a snapshot holds: " + snapshot);
         }
         TimelineBase base = world.base();
-        this.walker = new WalRecordWalker(base.systemIdentifier(), base.segmentSize(), history, snapshot, from.record());
+        this.walker =
+                new WalRecordWalker(base.systemIdentifier(), base.segmentSize(), history, snapshot, from.record());
     }
 
     WalHistory history() {

@@ -109,7 +109,10 @@ final class Simulation {
         CRASH_OWNER,
         SECOND_OWNER,
         CRASH_WRITER,
-        STOP_WRITER, CRASH_STANDBY, INVALIDATE_SLOT }
+        STOP_WRITER,
+        CRASH_STANDBY,
+        INVALIDATE_SLOT
+    }
 
     /** Runs one seed to its end. @throws Violation if a rule is broken */
     static Coverage run(long seed, Trace trace) {
@@ -124,7 +127,7 @@ final class Simulation {
     private Simulation(long seed, Trace trace, boolean writersCheckGroups) {
         this.writersCheckGroups = writersCheckGroups;
         this.hasTwoGroups = seed % 4 == 0;
- this.hasStandbys = Math.floorMod(seed, 5) < 2;
+        this.hasStandbys = Math.floorMod(seed, 5) < 2;
         this.scheduler = new Scheduler(seed, trace);
         this.numberAtStart = seed % 3 == 0 ? 40 : TimelineBase.CREATION;
         this.lastGeneration = numberAtStart;
@@ -541,7 +544,7 @@ final class Simulation {
                 }
             }
             case CRASH_STANDBY -> lastStandby.ifPresent(StandbySim::kill);
- case INVALIDATE_SLOT -> {
+            case INVALIDATE_SLOT -> {
                 if (writer != null) {
                     writer.invalidateSlot();
                 }

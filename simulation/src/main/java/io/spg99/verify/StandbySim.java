@@ -62,7 +62,8 @@ final class StandbySim {
         }
         kill();
         world.checker().keeps(start, replay.history(), replay.received());
-        return Optional.of(replay).filter(any -> replay.history().last().equals(start.history().last()));
+        return Optional.of(replay)
+                .filter(any -> replay.history().last().equals(start.history().last()));
     }
 
     void kill() {

@@ -86,8 +86,8 @@ final class WriterSim implements SimConnection.Server {
     private boolean stopping;
 
     WriterSim(Simulation world, OwnerSim owner, QuorumReply.Prepared start, Optional<ReplaySim> standby) {
- this.standby = standby;
- this.world = world;
+        this.standby = standby;
+        this.world = world;
         this.scheduler = world.scheduler();
         this.owner = owner;
         this.start = start;
@@ -125,7 +125,8 @@ final class WriterSim implements SimConnection.Server {
             scheduler.at(null, 0, () -> kill());
             return;
         }
-        ReplaySim replay = standby.orElseGet(() -> new ReplaySim(world, instance, snapshot, start.history(), start.end()));
+        ReplaySim replay =
+                standby.orElseGet(() -> new ReplaySim(world, instance, snapshot, start.history(), start.end()));
         WalRecordWalker walker = replay.walker();
         try {
             replay.fetch(instance, start.sources(), start.end());

@@ -48,15 +48,15 @@ public final class PostgresProcesses {
     /** The postmaster of a database's compute: the one whose parent is not in the same directory. */
     public static long postmaster(Path data, String databaseId) {
         return postmasterAmong(ofDatabase(data, databaseId), "database=" + databaseId);
-}
+    }
 
-/** Returns the postmaster of the server with this data directory. */
-public static long postmasterIn(Path directory) {
-return postmasterAmong(workingIn(directory), "directory=" + directory);
-}
+    /** Returns the postmaster of the server with this data directory. */
+    public static long postmasterIn(Path directory) {
+        return postmasterAmong(workingIn(directory), "directory=" + directory);
+    }
 
-private static long postmasterAmong(List<Long> all, String which) {
-return all.stream()
+    private static long postmasterAmong(List<Long> all, String which) {
+        return all.stream()
                 .filter(pid -> ProcessHandle.of(pid)
                         .flatMap(ProcessHandle::parent)
                         .map(parent -> !all.contains(parent.pid()))

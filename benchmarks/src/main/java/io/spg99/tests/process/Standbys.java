@@ -13,7 +13,11 @@ public record Standbys(ApiClient api, String tenant, String database, Duration l
 
     /** Returns the database when a standby follows a writer whose generation is above this one. */
     public JsonNode awaitFollowingAfter(long generation) {
-        return api.awaitDatabase(tenant, database, limit, view -> isFollowing(view) && view.path("generation").asLong() > generation);
+        return api.awaitDatabase(
+                tenant,
+                database,
+                limit,
+                view -> isFollowing(view) && view.path("generation").asLong() > generation);
     }
 
     private static boolean isFollowing(JsonNode view) {
@@ -22,6 +26,9 @@ public record Standbys(ApiClient api, String tenant, String database, Duration l
 
     /** Returns how many takeovers are in the events. The newest can be missing for a moment. */
     public int takeovers() {
-        return api.get("/v2/activity?kind=takeover&database=" + tenant + "/" + database).body().path("items").size();
+        return api.get("/v2/activity?kind=takeover&database=" + tenant + "/" + database)
+                .body()
+                .path("items")
+                .size();
     }
 }

@@ -67,7 +67,8 @@ final class DatabaseMoves implements GenerationHost.Listener {
     }
 
     private static Optional<String> zoneOf(Cluster cluster, Optional<Address> member) {
-        return Zones.ofMember(cluster, member.orElseGet(() -> cluster.selfMember().address()));
+        return Zones.ofMember(
+                cluster, member.orElseGet(() -> cluster.selfMember().address()));
     }
 
     Placement placement() {

@@ -81,7 +81,8 @@ class SettingsFileTest {
                         "reads-format-8",
                         "reads-format-9",
                         "reads-format-11",
-                        "reads-format-12", "reads-format-13",
+                        "reads-format-12",
+                        "reads-format-13",
                         "reads-format-10",
                         "ignores-leaving-members"),
                 all.getStringList("pekko.cluster.roles"));

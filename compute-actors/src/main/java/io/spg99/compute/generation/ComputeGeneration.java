@@ -157,7 +157,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.standby = new Standby(shared);
         this.shutdown = new Shutdown(shared, server, standby, statements, slots);
         this.startup = new Startup(
-                shared, server, standby.follower(), LineageChunking.of(context.getSystem().settings().config()));
+                shared,
+                server,
+                standby.follower(),
+                LineageChunking.of(context.getSystem().settings().config()));
 
         // The Gateway's clock may be ahead of this node's.
         Instant now = startup.launchedAt();

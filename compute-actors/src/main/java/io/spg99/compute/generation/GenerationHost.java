@@ -105,8 +105,10 @@ public final class GenerationHost {
         boolean standby = spec.writer().isPresent();
         ActorRef<Request> self = context.getSelf();
         Optional<HostedGeneration.Candidate> candidate = listener.filter(any -> standby)
-                .map(told -> new HostedGeneration.Candidate(spec.standby(),
-                        () -> told.onOrphaned(spec.databaseId()), child -> self.tell(new Serving(child))));
+                .map(told -> new HostedGeneration.Candidate(
+                        spec.standby(),
+                        () -> told.onOrphaned(spec.databaseId()),
+                        child -> self.tell(new Serving(child))));
         ActorRef<GenerationCommand> child = context.spawnAnonymous(
                 HostedGeneration.create(spec.generation(), owner -> here.apply(spec, owner), begin.owner(), candidate));
         context.watchWith(child, new Stopped(child));
@@ -115,9 +117,11 @@ public final class GenerationHost {
     }
 
     private void onAdopt(Adopt adopt) {
-        
+
         children.forEach((child, run) -> {
-            if (run.standby() && run.databaseId().equals(adopt.databaseId()) && run.generation() == adopt.generation()) {
+            if (run.standby()
+                    && run.databaseId().equals(adopt.databaseId())
+                    && run.generation() == adopt.generation()) {
                 HostedGeneration.adopt(child, adopt);
             }
         });

@@ -75,8 +75,43 @@ public record GenerationSpec(
     }
 
     /** A released constructor, from before {@code standby} was added. */
-    public GenerationSpec(String databaseId, String databaseName, String roleName, String image, TimelineBase base, int generation, int configured, Profile profile, OptionalInt writer, int failures, Optional<Instant> wantedSince, int previous, Optional<String> tenant, boolean logical, WriteLimits limits, Optional<String> locale, List<String> libraries) {
-        this(databaseId, databaseName, roleName, image, base, generation, configured, profile, writer, failures, wantedSince, previous, tenant, logical, limits, locale, libraries, false);
+    public GenerationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince,
+            int previous,
+            Optional<String> tenant,
+            boolean logical,
+            WriteLimits limits,
+            Optional<String> locale,
+            List<String> libraries) {
+        this(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                previous,
+                tenant,
+                logical,
+                limits,
+                locale,
+                libraries,
+                false);
     }
 
     /** A released constructor, from before {@code libraries} was added. */
@@ -308,7 +343,9 @@ public record GenerationSpec(
                 tenant,
                 logical,
                 limits,
-                locale, names, standby);
+                locale,
+                names,
+                standby);
     }
 
     /** The version of the managed configuration that this generation establishes. */

@@ -8,7 +8,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param standby true for a candidate that does not serve clients yet
  * @param lasting true if that candidate is its database's standby, so that no switch is to be expected
  */
-public record HostedRun(String databaseId, int generation, boolean standby, @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lasting) {
+public record HostedRun(
+        String databaseId,
+        int generation,
+        boolean standby,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lasting) {
 
     public HostedRun(String databaseId, int generation, boolean standby) {
         this(databaseId, generation, standby, false);

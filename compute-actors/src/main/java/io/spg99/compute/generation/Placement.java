@@ -103,7 +103,11 @@ public final class Placement
     }
 
     /** @param zones returns the zone of another node, or of this one for an empty address */
-    public Placement(BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here, PeerNodes peers, Predicate<GenerationSpec> alwaysFits, Function<Optional<Address>, Optional<String>> zones) {
+    public Placement(
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here,
+            PeerNodes peers,
+            Predicate<GenerationSpec> alwaysFits,
+            Function<Optional<Address>, Optional<String>> zones) {
         this.zones = zones;
         this.alwaysFits = alwaysFits;
         this.here = here;
@@ -194,7 +198,8 @@ public final class Placement
         Place current = running.getOrDefault(new Run(databaseId, standby), Place.HERE);
         List<Place> usable = largeEnough(usable(image), profile);
         Map<Place, Fit> fits = fits(usable, hints.atStart(profile), Urgency.STANDBY);
-        return usable.stream().anyMatch(place -> hasFreeMemory(fits.get(place)) && safestFirst.compare(place, current) < 0);
+        return usable.stream()
+                .anyMatch(place -> hasFreeMemory(fits.get(place)) && safestFirst.compare(place, current) < 0);
     }
 
     @Override
@@ -301,7 +306,8 @@ public final class Placement
         Map<Place, Fit> fits = fits(usable, hints.atStart(spec.profile()), Urgency.STANDBY);
         List<Place> bestFirst = usable.stream()
                 .sorted(Comparator.comparing((Place place) -> fits.get(place) == Fit.NO)
-                        .thenComparing(safestFirst(spec.databaseId(), spec.writer().getAsInt()))
+                        .thenComparing(
+                                safestFirst(spec.databaseId(), spec.writer().getAsInt()))
                         .thenComparing(place -> !hasFreeMemory(fits.get(place)))
                         .thenComparingInt(place -> Collections.frequency(running.values(), place)))
                 .toList();
@@ -316,7 +322,10 @@ public final class Placement
         Place writers = running.getOrDefault(new Run(databaseId, writer), Place.HERE);
         Optional<String> zone = zones.apply(writers.elsewhere());
         return Comparator.comparing(
-                place -> new StandbySite(place.equals(writers), place.equals(Place.HERE), StandbySite.mayShareZone(zone, zones.apply(place.elsewhere()))),
+                place -> new StandbySite(
+                        place.equals(writers),
+                        place.equals(Place.HERE),
+                        StandbySite.mayShareZone(zone, zones.apply(place.elsewhere()))),
                 StandbySite.SAFEST_FIRST);
     }
 

@@ -44,8 +44,6 @@ public final class ReplicaServer {
     /** The last generation whose WAL the server gets. */
     private volatile int followed;
 
-    
-
     /** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
         this.node = node;
@@ -79,9 +77,8 @@ public final class ReplicaServer {
         awaitRoom();
         GenerationFiles files = node.files();
         StartFiles.Chosen chosen = follower.holdSnapshot();
-        int port = node.provisioner()
-                .provision(spec, node::freePort, () -> chosen)
-                .port();
+        int port =
+                node.provisioner().provision(spec, node::freePort, () -> chosen).port();
         files.writeDataFiles(spec, chosen);
 
         Recovery from = follower.includingSnapshot(known);
@@ -160,7 +157,8 @@ public final class ReplicaServer {
     /** Returns why the replica cannot go on, if that is so. */
     public Optional<String> failure() {
         // The log is complete only when the exit is.
-        return follower.process().filter(PostgresProcess::hasExited)
+        return follower.process()
+                .filter(PostgresProcess::hasExited)
                 .map(server -> "PostgreSQL exited unexpectedly: log=" + server.lastError())
                 .or(follower::failure);
     }

@@ -130,7 +130,10 @@ final class Standby {
                 try {
                     follower.releaseHold();
                 } catch (IOException e) {
-                    LOG.info("a standby's hold stays until it expires: database={} reason={}", spec.databaseId(), e.toString());
+                    LOG.info(
+                            "a standby's hold stays until it expires: database={} reason={}",
+                            spec.databaseId(),
+                            e.toString());
                 }
             });
         }

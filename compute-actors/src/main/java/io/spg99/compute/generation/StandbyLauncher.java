@@ -107,7 +107,8 @@ record StandbyLauncher(
             Recovery followed,
             Recovery recovery,
             WalProvider.Following following,
-            BooleanSupplier hasAll, PostgresProcess server)
+            BooleanSupplier hasAll,
+            PostgresProcess server)
             throws IOException, InterruptedException {
         if (recovery.parent() != followed.parent()) {
             throw new IOException("the candidate has followed another writer: expected=" + recovery.parent()

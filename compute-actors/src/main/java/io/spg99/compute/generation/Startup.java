@@ -94,7 +94,9 @@ final class Startup {
                 .start(
                         Step.IMAGE,
                         () -> new StepResult.Provisioned(
-                                spec.standby() ? node.provisioner().provision(spec, node::freePort, follower::holdSnapshot) : node.provisioner().provision(spec, node::freePort),
+                                spec.standby()
+                                        ? node.provisioner().provision(spec, node::freePort, follower::holdSnapshot)
+                                        : node.provisioner().provision(spec, node::freePort),
                                 Duration.between(began, node.clock().instant())));
     }
 

@@ -486,7 +486,8 @@ public final class ReadThroughCaches implements AutoCloseable {
         if (cache != null) {
             threads.execute(() -> cache.workingSet
                     .listIfChanged(cache.agent)
-                    .ifPresent(hot -> remember(cache, new HotBlocks.Remembered(used(cache).atStart(), hot))));
+                    .ifPresent(hot ->
+                            remember(cache, new HotBlocks.Remembered(used(cache).atStart(), hot))));
         }
     }
 

@@ -84,7 +84,9 @@ final class WorkingSet {
         List<BlockRange> joined = new ArrayList<>();
         for (BlockRange next : ranges) {
             BlockRange last = joined.isEmpty() ? next : joined.getLast();
-            if (!joined.isEmpty() && last.file().equals(next.file()) && next.first() <= last.first() + last.count() + gap) {
+            if (!joined.isEmpty()
+                    && last.file().equals(next.file())
+                    && next.first() <= last.first() + last.count() + gap) {
                 joined.removeLast();
                 joined.add(new BlockRange(last.file(), last.first(), next.first() + next.count() - last.first()));
             } else {

@@ -20,7 +20,7 @@ public final class StandbySlots {
 
     /** @param keeperDistance how many bytes the keeper stays behind replay */
     public StandbySlots(boolean logical, long keeperDistance) {
- this.keeperDistance = keeperDistance;
+        this.keeperDistance = keeperDistance;
         this.logical = logical;
     }
 

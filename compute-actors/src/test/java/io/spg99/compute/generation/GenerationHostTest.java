@@ -109,7 +109,8 @@ class GenerationHostTest implements GenerationHost.Listener {
 
     @Test
     void givenAStandby_whenTheNextActorNeedsHalfAMinute_thenItKeepsAskingAndIsAdopted() {
-        ActorRef<GenerationCommand> remote = KIT.spawn(RemoteGeneration.create(GenerationMessagesTest.standby(5, 4, 0), host.narrow(), owner.getRef()));
+        ActorRef<GenerationCommand> remote = KIT.spawn(
+                RemoteGeneration.create(GenerationMessagesTest.standby(5, 4, 0), host.narrow(), owner.getRef()));
         remote.tell(GenerationCommand.ShareHot.INSTANCE);
         told.receiveMessage();
         KIT.stop(remote);
@@ -119,7 +120,8 @@ class GenerationHostTest implements GenerationHost.Listener {
 
         orphaned.expectMessage("db");
         awaitHosted(new HostedRun("db", 5, true, true));
-        KIT.spawn(RemoteGeneration.adopt("db", 5, host, owner.getRef())).tell(new GenerationCommand.TakeOver(GenerationMessagesTest.RECOVERY));
+        KIT.spawn(RemoteGeneration.adopt("db", 5, host, owner.getRef()))
+                .tell(new GenerationCommand.TakeOver(GenerationMessagesTest.RECOVERY));
         owner.expectMessageClass(GenerationEvent.Configured.class);
         awaitHosted(new HostedRun("db", 5, false));
     }

@@ -52,7 +52,25 @@ public class GenerationMessagesTest {
                     new WalSource(SafekeeperId.ALL.getLast(), "10.0.0.2", 6501, "/run/spg99/wal")));
 
     static GenerationSpec standby(int generation, int writer, int failures) {
-        return new GenerationSpec("db", "app", "tnt_1", "image", BASE, generation, 3, Profile.L1, OptionalInt.of(writer), failures, Optional.empty(), 0, Optional.empty(), false, WriteLimits.NONE, Optional.empty(), List.of(), true);
+        return new GenerationSpec(
+                "db",
+                "app",
+                "tnt_1",
+                "image",
+                BASE,
+                generation,
+                3,
+                Profile.L1,
+                OptionalInt.of(writer),
+                failures,
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                false,
+                WriteLimits.NONE,
+                Optional.empty(),
+                List.of(),
+                true);
     }
 
     /** Also what {@link PlacementTest} and {@link RemoteGenerationTest} begin. */
@@ -96,7 +114,9 @@ public class GenerationMessagesTest {
                 GenerationCommand.class,
                 new GenerationCommand.Recover(RECOVERY),
                 new GenerationCommand.TakeOver(RECOVERY),
-                GenerationCommand.ShareHot.INSTANCE, GenerationCommand.ShareWorkingSet.INSTANCE, new GenerationCommand.TimelineAt(END, RECOVERY.sources(), BASE.start()),
+                GenerationCommand.ShareHot.INSTANCE,
+                GenerationCommand.ShareWorkingSet.INSTANCE,
+                new GenerationCommand.TimelineAt(END, RECOVERY.sources(), BASE.start()),
                 GenerationCommand.Checkpoint.INSTANCE,
                 GenerationCommand.PrepareHandOver.INSTANCE,
                 new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),

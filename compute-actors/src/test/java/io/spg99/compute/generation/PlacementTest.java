@@ -207,7 +207,12 @@ class PlacementTest {
                 new StandbySite(false, true, false),
                 new StandbySite(true, false, StandbySite.mayShareZone(Optional.of("a"), Optional.of("a"))));
 
-        assertEquals(safestFirst, safestFirst.reversed().stream().sorted(StandbySite.SAFEST_FIRST).distinct().toList());
+        assertEquals(
+                safestFirst,
+                safestFirst.reversed().stream()
+                        .sorted(StandbySite.SAFEST_FIRST)
+                        .distinct()
+                        .toList());
     }
 
     @Test

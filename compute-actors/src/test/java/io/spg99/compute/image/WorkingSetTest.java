@@ -15,7 +15,10 @@ class WorkingSetTest {
     private static final RelationFile OTHER = RelationFile.parse("base/5/16385").orElseThrow();
 
     private static List<BlockRange> every(int step, int ranges) {
-        return Stream.of(FILE, OTHER).flatMap(file -> IntStream.range(0, ranges / 2).mapToObj(range -> new BlockRange(file, range * step, 1))).toList();
+        return Stream.of(FILE, OTHER)
+                .flatMap(
+                        file -> IntStream.range(0, ranges / 2).mapToObj(range -> new BlockRange(file, range * step, 1)))
+                .toList();
     }
 
     @Test
@@ -23,12 +26,15 @@ class WorkingSetTest {
         int most = WorkingSet.MOST_RANGES;
 
         assertEquals(every(2, most), WorkingSet.shorten(every(2, most)));
-        assertEquals(List.of(new BlockRange(FILE, 0, most + 1), new BlockRange(OTHER, 0, most + 1)), WorkingSet.shorten(every(2, most + 2)));
+        assertEquals(
+                List.of(new BlockRange(FILE, 0, most + 1), new BlockRange(OTHER, 0, most + 1)),
+                WorkingSet.shorten(every(2, most + 2)));
     }
 
     @Test
     void aStandbyTakesNoMoreBlocksThanItsCacheHolds() {
-        List<BlockRange> ranges = List.of(new BlockRange(FILE, 0, 10), new BlockRange(FILE, 20, 10), new BlockRange(OTHER, 0, 1));
+        List<BlockRange> ranges =
+                List.of(new BlockRange(FILE, 0, 10), new BlockRange(FILE, 20, 10), new BlockRange(OTHER, 0, 1));
 
         assertEquals(List.of(ranges.getFirst(), new BlockRange(FILE, 20, 5)), WorkingSet.first(ranges, 15));
     }

@@ -12,7 +12,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 /** Lists past events, newest first. {@link EventRoutes} streams the same events. */
 record ActivityRoutes(EventRows events) {
 
-    private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state", "slot", "loss", "job", "takeover");
+    private static final List<String> KINDS =
+            List.of(Operation.KIND, "state", "scale_state", "slot", "loss", "job", "takeover");
 
     List<Route> routes() {
         return List.of(Route.get("/v2/activity", this::list).query("kind", "database", "before", "limit"));

@@ -29,7 +29,8 @@ class FormatTest {
                         "reads-format-8 15",
                         "reads-format-9 16",
                         "reads-format-11 17",
-                        "reads-format-12 18", "reads-format-13 19"),
+                        "reads-format-12 18",
+                        "reads-format-13 19"),
                 Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())

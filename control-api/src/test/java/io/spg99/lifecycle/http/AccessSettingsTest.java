@@ -51,8 +51,8 @@ class AccessSettingsTest {
             // A job gives no client access. Turning jobs on has a guard of its own.
             case JOBS -> Optional.empty();
             // A standby admits no client.
- case STANDBY -> Optional.empty();
- case LOCALE, LC_CTYPE -> Optional.empty();
+            case STANDBY -> Optional.empty();
+            case LOCALE, LC_CTYPE -> Optional.empty();
         };
     }
 

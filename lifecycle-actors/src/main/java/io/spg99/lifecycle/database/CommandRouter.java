@@ -198,10 +198,11 @@ record CommandRouter(
                     parts.fullNode.reportUse(database);
                 });
             case Database.ClientWaits waits -> runNow(() -> parts.demand.onClientWaits(database, waits.client()));
-            case Move move -> runNow(() -> {
- parts.standby.onMove(database, move);
- parts.moving.onMove(database, move);
-});
+            case Move move ->
+                runNow(() -> {
+                    parts.standby.onMove(database, move);
+                    parts.moving.onMove(database, move);
+                });
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
             case Wake wake -> perform(database, parts.waking.onWake(database));
@@ -215,8 +216,7 @@ record CommandRouter(
             case FrozenForSleep frozen -> perform(database, parts.stopping.onFrozenForSleep(database, frozen));
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> performHandoff(database, parts.handoff.onTimer(database, elapsed.timer()));
-            case GenerationTerminated dead ->
-                onGenerationTerminated(database, dead.generation());
+            case GenerationTerminated dead -> onGenerationTerminated(database, dead.generation());
             case PoolsTerminated dead -> runNow(() -> parts.pools.onTerminated(dead.dead()));
             case ReplicasTerminated dead ->
                 runNow(() -> {
@@ -283,7 +283,8 @@ record CommandRouter(
             parts.demand.markLostWithActor(database.generation());
         }
         if (parts.standby.adopt(database)) {
-            return perform(database, parts.failover.resolve(database, parts.handoff.takeOver(database, ACTOR_LOST))).thenUnstashAll();
+            return perform(database, parts.failover.resolve(database, parts.handoff.takeOver(database, ACTOR_LOST)))
+                    .thenUnstashAll();
         }
         return switch (database.lifecycle()) {
             case CREATING -> {
@@ -298,8 +299,7 @@ record CommandRouter(
                 persist(
                                 database,
                                 "the node that ran the database was lost",
-                                parts.stopping.generationEnded(
-                                        database, false, ACTOR_LOST))
+                                parts.stopping.generationEnded(database, false, ACTOR_LOST))
                         .thenRun((DatabaseState state) -> parts.stopping.onStopped())
                         .thenUnstashAll();
             case ABSENT, STOPPED, ERROR, DELETED -> {
@@ -362,7 +362,11 @@ record CommandRouter(
     }
 
     private Effect<DatabaseEvent, DatabaseState> onGenerationTerminated(Existing database, int generation) {
-        return perform(database, parts.standby.keeps(generation) ? parts.standby.onEnded("its actor stopped unexpectedly") : parts.computeEvents.onTerminated(database, generation));
+        return perform(
+                database,
+                parts.standby.keeps(generation)
+                        ? parts.standby.onEnded("its actor stopped unexpectedly")
+                        : parts.computeEvents.onTerminated(database, generation));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onGenerationEvent(Existing database, GenerationEvent event) {
@@ -435,8 +439,8 @@ record CommandRouter(
             case JOB_WAKE -> perform(database, Step.NOTHING);
             case JOB_WAKE_HELD -> perform(database, Step.act(parts.jobs::releaseWake));
             case STANDBY -> perform(database, parts.standby.onTimer(database));
- case STANDBY_START -> perform(database, parts.standby.onStartDue(database));
- case PROJECT -> runNow(() -> parts.projection.project(database));
+            case STANDBY_START -> perform(database, parts.standby.onStartDue(database));
+            case PROJECT -> runNow(() -> parts.projection.project(database));
         };
     }
 
@@ -462,7 +466,7 @@ record CommandRouter(
             lag.update(database, parts.storage);
             parts.replicas.update(database);
             parts.jobs.proceed(database);
- parts.standby.proceed(database);
+            parts.standby.proceed(database);
             parts.projection.removeEndedTrouble(database);
             return effects.none();
         }
@@ -470,7 +474,7 @@ record CommandRouter(
                 .thenRun((DatabaseState state) -> {
                     step.then().accept((Existing) state);
                     parts.jobs.proceed((Existing) state);
- parts.standby.proceed((Existing) state);
+                    parts.standby.proceed((Existing) state);
                     parts.projection.removeEndedTrouble((Existing) state);
                 });
     }

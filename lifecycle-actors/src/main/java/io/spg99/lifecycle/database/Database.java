@@ -393,8 +393,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void onPreRestart(DatabaseState state) {
         lag.clear();
         router.parts().jobs.releaseWake();
- router.parts().standby.forgetMetrics();
- actor.openRequests().takeBegun().forEach(request -> router.answerAtOnce(state, request));
+        router.parts().standby.forgetMetrics();
+        actor.openRequests().takeBegun().forEach(request -> router.answerAtOnce(state, request));
         recovered = false;
     }
 
@@ -402,8 +402,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void onPostStop(DatabaseState state) {
         lag.clear();
         router.parts().jobs.releaseWake();
- router.parts().standby.forgetMetrics();
- if (recovered) {
+        router.parts().standby.forgetMetrics();
+        if (recovered) {
             actor.openRequests().takeAll().forEach(request -> router.answerAtOnce(state, request));
         }
     }

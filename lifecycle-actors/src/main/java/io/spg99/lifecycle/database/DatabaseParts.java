@@ -129,7 +129,7 @@ final class DatabaseParts {
                 maintenance,
                 meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
- standby = new StandbyKeeper(actor, computes, demand, storage, handoff, stopping, status, projection);
+        standby = new StandbyKeeper(actor, computes, demand, storage, handoff, stopping, status, projection);
         creation = new Creation(actor, requests, quorum, pools, status, stopping, demand);
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
         TimelineDisposal disposal = new TimelineDisposal(actor);

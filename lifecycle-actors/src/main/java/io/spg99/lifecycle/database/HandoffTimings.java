@@ -33,11 +33,37 @@ public record HandoffTimings(
         Duration retryMin,
         Duration retryMax,
         int maxFailures,
-        Duration cooldown, Duration takeoverStall) {
+        Duration cooldown,
+        Duration takeoverStall) {
 
     /** A released constructor, from before standbys. */
-    public HandoffTimings(Duration prepareLimit, long lagLimitBytes, Duration answerLimit, Duration longestTransaction, Duration drainLimit, Duration freezeLimit, Duration stopLimit, Duration switchLimit, Duration retryMin, Duration retryMax, int maxFailures, Duration cooldown) {
-        this(prepareLimit, lagLimitBytes, answerLimit, longestTransaction, drainLimit, freezeLimit, stopLimit, switchLimit, retryMin, retryMax, maxFailures, cooldown, switchLimit);
+    public HandoffTimings(
+            Duration prepareLimit,
+            long lagLimitBytes,
+            Duration answerLimit,
+            Duration longestTransaction,
+            Duration drainLimit,
+            Duration freezeLimit,
+            Duration stopLimit,
+            Duration switchLimit,
+            Duration retryMin,
+            Duration retryMax,
+            int maxFailures,
+            Duration cooldown) {
+        this(
+                prepareLimit,
+                lagLimitBytes,
+                answerLimit,
+                longestTransaction,
+                drainLimit,
+                freezeLimit,
+                stopLimit,
+                switchLimit,
+                retryMin,
+                retryMax,
+                maxFailures,
+                cooldown,
+                switchLimit);
     }
 
     /** Reads {@code spg99.lifecycle.handoff}. */
@@ -55,7 +81,8 @@ public record HandoffTimings(
                 config.getDuration("retry-min"),
                 config.getDuration("retry-max"),
                 config.getInt("max-failures"),
-                config.getDuration("cooldown"), config.getDuration("takeover-stall"));
+                config.getDuration("cooldown"),
+                config.getDuration("takeover-stall"));
     }
 
     /** Returns the pause after {@code tries} attempts in a row, counted from 1. */

@@ -114,8 +114,8 @@ public enum Lifecycle {
                     keeps(WriterSwitched.class, READY),
                     keeps(HandoffCompleted.class, READY),
                     keeps(CooldownEnded.class, READY),
- keeps(StandbyStarted.class, READY),
- keeps(TakeoverStarted.class, READY))
+                    keeps(StandbyStarted.class, READY),
+                    keeps(TakeoverStarted.class, READY))
             .flatMap(rows -> rows)
             .toList();
 

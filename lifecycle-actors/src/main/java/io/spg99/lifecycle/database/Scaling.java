@@ -26,7 +26,14 @@ public record Scaling(
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) int standby) {
 
     /** A database that never had a standby. */
-    public Scaling(ScaleState state, Optional<Profile> running, Optional<Profile> chosen, Optional<String> choice, int candidate, Optional<Profile> preparing, Optional<String> failure) {
+    public Scaling(
+            ScaleState state,
+            Optional<Profile> running,
+            Optional<Profile> chosen,
+            Optional<String> choice,
+            int candidate,
+            Optional<Profile> preparing,
+            Optional<String> failure) {
         this(state, running, chosen, choice, candidate, preparing, failure, 0);
     }
 
@@ -41,12 +48,26 @@ public record Scaling(
 
     Scaling to(ScaleState next) {
         return new Scaling(
-                next, running, chosen, choice, candidate, next.hasCandidate() ? preparing : Optional.empty(), failure, standby);
+                next,
+                running,
+                chosen,
+                choice,
+                candidate,
+                next.hasCandidate() ? preparing : Optional.empty(),
+                failure,
+                standby);
     }
 
     Scaling chosen(Profile profile, String reason) {
         return new Scaling(
-                state, running, Optional.of(profile), Optional.of(reason), candidate, preparing, Optional.empty(), standby);
+                state,
+                running,
+                Optional.of(profile),
+                Optional.of(reason),
+                candidate,
+                preparing,
+                Optional.empty(),
+                standby);
     }
 
     Scaling preparing(int generation, Profile profile) {
@@ -62,7 +83,8 @@ public record Scaling(
     }
 
     Scaling running(Profile profile) {
-        return new Scaling(state, Optional.of(profile), chosen, choice, candidate, preparing, Optional.empty(), standby);
+        return new Scaling(
+                state, Optional.of(profile), chosen, choice, candidate, preparing, Optional.empty(), standby);
     }
 
     Scaling failed(String reason) {

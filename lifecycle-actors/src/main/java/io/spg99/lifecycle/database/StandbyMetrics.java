@@ -18,7 +18,9 @@ public final class StandbyMetrics {
     private final Counter failed;
 
     StandbyMetrics(MeterRegistry meters) {
-        Gauge.builder("spg99.standbys.missing", () -> lags.values().stream().filter(Optional::isEmpty).count())
+        Gauge.builder(
+                        "spg99.standbys.missing",
+                        () -> lags.values().stream().filter(Optional::isEmpty).count())
                 .description("awake databases with the setting standby that no standby follows")
                 .register(meters);
         Gauge.builder("spg99.standby.lag.seconds", this::largestLag)
@@ -36,7 +38,12 @@ public final class StandbyMetrics {
     }
 
     private double largestLag() {
-        return lags.values().stream().flatMap(Optional::stream).mapToLong(Duration::toMillis).max().orElse(0) / 1000.0;
+        return lags.values().stream()
+                        .flatMap(Optional::stream)
+                        .mapToLong(Duration::toMillis)
+                        .max()
+                        .orElse(0)
+                / 1000.0;
     }
 
     /** @param reporter identifies the caller, because a database's next actor may start before the last has ended */

@@ -21,9 +21,12 @@ public record ReadersView(
         int replicas,
         int replicasRunning,
         Optional<Double> replicaLagSeconds,
-        List<String> subscriptions, String standbyState, Optional<String> standbyNode, Optional<Double> standbyLagSeconds) {
+        List<String> subscriptions,
+        String standbyState,
+        Optional<String> standbyNode,
+        Optional<Double> standbyLagSeconds) {
 
- public ReadersView {
+    public ReadersView {
         // Earlier releases wrote views without these fields.
         slots = List.copyOf(Objects.requireNonNullElse(slots, List.of()));
         subscriptions = List.copyOf(Objects.requireNonNullElse(subscriptions, List.of()));
@@ -33,8 +36,23 @@ public record ReadersView(
     }
 
     /** The database has no standby. */
-    public ReadersView(boolean logicalReplication, List<SlotView> slots, int replicas, int replicasRunning, Optional<Double> replicaLagSeconds, List<String> subscriptions) {
-        this(logicalReplication, slots, replicas, replicasRunning, replicaLagSeconds, subscriptions, StandbyView.NONE.state(), Optional.empty(), Optional.empty());
+    public ReadersView(
+            boolean logicalReplication,
+            List<SlotView> slots,
+            int replicas,
+            int replicasRunning,
+            Optional<Double> replicaLagSeconds,
+            List<String> subscriptions) {
+        this(
+                logicalReplication,
+                slots,
+                replicas,
+                replicasRunning,
+                replicaLagSeconds,
+                subscriptions,
+                StandbyView.NONE.state(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** The database has no subscriptions. */
@@ -53,19 +71,55 @@ public record ReadersView(
     }
 
     public ReadersView withSlots(List<SlotView> known) {
-        return new ReadersView(logicalReplication, known, replicas, replicasRunning, replicaLagSeconds, subscriptions, standbyState, standbyNode, standbyLagSeconds);
+        return new ReadersView(
+                logicalReplication,
+                known,
+                replicas,
+                replicasRunning,
+                replicaLagSeconds,
+                subscriptions,
+                standbyState,
+                standbyNode,
+                standbyLagSeconds);
     }
 
     public ReadersView withSubscriptions(List<String> names) {
-        return new ReadersView(logicalReplication, slots, replicas, replicasRunning, replicaLagSeconds, names, standbyState, standbyNode, standbyLagSeconds);
+        return new ReadersView(
+                logicalReplication,
+                slots,
+                replicas,
+                replicasRunning,
+                replicaLagSeconds,
+                names,
+                standbyState,
+                standbyNode,
+                standbyLagSeconds);
     }
 
     public ReadersView withReplicas(int running, Optional<Double> lagSeconds) {
-        return new ReadersView(logicalReplication, slots, replicas, running, lagSeconds, subscriptions, standbyState, standbyNode, standbyLagSeconds);
+        return new ReadersView(
+                logicalReplication,
+                slots,
+                replicas,
+                running,
+                lagSeconds,
+                subscriptions,
+                standbyState,
+                standbyNode,
+                standbyLagSeconds);
     }
 
     public ReadersView withStandby(StandbyView standby) {
-        return new ReadersView(logicalReplication, slots, replicas, replicasRunning, replicaLagSeconds, subscriptions, standby.state(), standby.node(), standby.lag().map(lag -> lag.toMillis() / 1000.0));
+        return new ReadersView(
+                logicalReplication,
+                slots,
+                replicas,
+                replicasRunning,
+                replicaLagSeconds,
+                subscriptions,
+                standby.state(),
+                standby.node(),
+                standby.lag().map(lag -> lag.toMillis() / 1000.0));
     }
 
     public Readers settings() {

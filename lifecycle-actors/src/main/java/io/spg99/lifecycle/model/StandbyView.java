@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * What users see of a database's standby.
  *
- * @param state {@code none}, {@code starting} or {@code following}
+ * @param state "none", "starting" or "following"
  * @param lag   the age of the oldest commit that it has not replayed; empty unless it follows
  */
 public record StandbyView(String state, Optional<String> node, Optional<Duration> lag) {

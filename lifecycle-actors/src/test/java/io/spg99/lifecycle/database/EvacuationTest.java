@@ -90,8 +90,11 @@ class EvacuationTest {
         awaitShards(2, 2);
 
         // The standby of a database that has left follows for ever, so the drain must not wait for its promotion.
-        second.evacuation.tell(new Evacuation.Hosting(IntStream.range(0, 4).mapToObj(number -> new HostedRun("db" + number, 3, true, true)).collect(Collectors.toSet())));
-        await().until(() -> first.states.hostOf(new HostedRun("db0", 3, true, true)).isPresent());
+        second.evacuation.tell(new Evacuation.Hosting(IntStream.range(0, 4)
+                .mapToObj(number -> new HostedRun("db" + number, 3, true, true))
+                .collect(Collectors.toSet())));
+        await().until(() ->
+                first.states.hostOf(new HostedRun("db0", 3, true, true)).isPresent());
         first.drain();
         second.evacuation.tell(new Evacuation.Hosting(Set.of()));
         awaitShards(0, 4);

@@ -117,9 +117,12 @@ class GoldenEventsTest {
 
     @Test
     void theStateDuringATakeoverIsRead() throws Exception {
-        DatabaseState following = DatabaseState.transition(LifecycleTest.in(Lifecycle.READY), new DatabaseEvent.StandbyStarted(4, Samples.AT));
+        DatabaseState following = DatabaseState.transition(
+                LifecycleTest.in(Lifecycle.READY), new DatabaseEvent.StandbyStarted(4, Samples.AT));
 
-        check(DatabaseState.transition(following, new DatabaseEvent.TakeoverStarted("killed", Samples.AT)), ".takeover");
+        check(
+                DatabaseState.transition(following, new DatabaseEvent.TakeoverStarted("killed", Samples.AT)),
+                ".takeover");
     }
 
     @Test

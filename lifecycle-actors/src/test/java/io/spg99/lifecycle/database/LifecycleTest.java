@@ -54,7 +54,7 @@ class LifecycleTest {
 
     /** A ready database in the middle of a change of profile. */
     private static Existing in(ScaleState state) {
- Optional<Profile> preparing = state.shown().hasCandidate() ? Optional.of(Profile.L3) : Optional.empty();
+        Optional<Profile> preparing = state.shown().hasCandidate() ? Optional.of(Profile.L3) : Optional.empty();
         Existing ready = (Existing) in(Lifecycle.READY);
         return new Existing(
                 ready.lifecycle(),
@@ -72,7 +72,10 @@ class LifecycleTest {
                         Optional.of(Profile.L1),
                         Optional.of(Profile.L3),
                         Optional.of("asked for"),
-                        3, preparing, Optional.of("before"), 3)),
+                        3,
+                        preparing,
+                        Optional.of("before"),
+                        3)),
                 ready.known(),
                 ready.past());
     }

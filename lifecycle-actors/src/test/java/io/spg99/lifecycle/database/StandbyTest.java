@@ -42,7 +42,8 @@ class StandbyTest {
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
 
     private static final Lsn END = Samples.BASE.end().plus(4096);
-    private static final WalHistory LINEAGE = WalHistory.of(1, Samples.BASE.start()).append(2, Samples.BASE.end());
+    private static final WalHistory LINEAGE =
+            WalHistory.of(1, Samples.BASE.start()).append(2, Samples.BASE.end());
     private static final Tunables ON = StoredSettings.with(Samples.TUNABLES, DatabaseSetting.STANDBY, "true");
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final long MB = 1 << 20;
@@ -124,7 +125,11 @@ class StandbyTest {
     }
 
     private double takeovers(String outcome) {
-        return world.meters.get("spg99.takeovers").tag("outcome", outcome).counter().count();
+        return world.meters
+                .get("spg99.takeovers")
+                .tag("outcome", outcome)
+                .counter()
+                .count();
     }
 
     private QuorumCommand.Prepare writerCrashes() {
@@ -137,7 +142,12 @@ class StandbyTest {
 
     private void promised(QuorumCommand.Prepare prepare, Lsn end) {
         prepare.replyTo().tell(new QuorumReply.Prepared(3, LINEAGE, end, List.of()));
-        assertEquals(end, world.generation.expectMessageClass(GenerationCommand.TakeOver.class).recovery().end());
+        assertEquals(
+                end,
+                world.generation
+                        .expectMessageClass(GenerationCommand.TakeOver.class)
+                        .recovery()
+                        .end());
         world.awaitIdle();
     }
 
@@ -203,7 +213,10 @@ class StandbyTest {
     @Test
     void givenAStandby_thenItHearsOfSnapshotsIsMeteredAndGetsTheWorkingSetOfAUsedWriter() {
         follows();
-        world.pageserver.expectMessageClass(PageserverCommand.Advance.class).replyTo().tell(new PageserverReply.Snapshot(Samples.TIMELINE, END, END, 1));
+        world.pageserver
+                .expectMessageClass(PageserverCommand.Advance.class)
+                .replyTo()
+                .tell(new PageserverReply.Snapshot(Samples.TIMELINE, END, END, 1));
 
         reportsFor(10, END);
 
@@ -222,7 +235,10 @@ class StandbyTest {
     void givenAStandbyThatStaysBehindTheNewestSnapshot_thenItIsReplaced() {
         follows();
         advanced(END.plus(MB));
-        world.pageserver.expectMessageClass(PageserverCommand.Advance.class).replyTo().tell(new PageserverReply.Snapshot(Samples.TIMELINE, END.plus(MB), END, 1));
+        world.pageserver
+                .expectMessageClass(PageserverCommand.Advance.class)
+                .replyTo()
+                .tell(new PageserverReply.Snapshot(Samples.TIMELINE, END.plus(MB), END, 1));
 
         for (int second = 1; second <= 30; second++) {
             reportsFor(1, END.plus(second));
@@ -326,14 +342,20 @@ class StandbyTest {
 
         world.database.tell(new Database.Stop(world.replies.getRef()));
 
-        assertEquals(Set.of(GenerationCommand.Kill.INSTANCE, GenerationCommand.Stop.INSTANCE), Set.copyOf(world.generation.receiveSeveralMessages(2)));
+        assertEquals(
+                Set.of(GenerationCommand.Kill.INSTANCE, GenerationCommand.Stop.INSTANCE),
+                Set.copyOf(world.generation.receiveSeveralMessages(2)));
         world.ended(2, "stopped");
         seconds(5);
         assertEquals(List.of(2, "none", 0.0), List.of(world.started.size(), state(), missing()));
 
         world.database.tell(new Database.Start(world.replies.getRef()));
         world.expectWritten(DatabaseEvent.GenerationStarting.class);
-        assertEquals(List.of(4, 2), List.of(world.started.getLast().generation(), world.started.getLast().previous()));
+        assertEquals(
+                List.of(4, 2),
+                List.of(
+                        world.started.getLast().generation(),
+                        world.started.getLast().previous()));
     }
 
     @Test
@@ -342,9 +364,16 @@ class StandbyTest {
 
         world.database.tell(new Database.Scale(Profile.L2, world.replies.getRef()));
 
-        assertEquals(Set.of(GenerationCommand.Kill.INSTANCE, GenerationCommand.ShareHot.INSTANCE), Set.copyOf(world.generation.receiveSeveralMessages(2)));
+        assertEquals(
+                Set.of(GenerationCommand.Kill.INSTANCE, GenerationCommand.ShareHot.INSTANCE),
+                Set.copyOf(world.generation.receiveSeveralMessages(2)));
         seconds(5);
-        assertEquals(List.of(4, false, "none"), List.of(world.started.getLast().generation(), world.started.getLast().standby(), state()));
+        assertEquals(
+                List.of(4, false, "none"),
+                List.of(
+                        world.started.getLast().generation(),
+                        world.started.getLast().standby(),
+                        state()));
         world.ended(2, "it crashed");
         expectOrdinaryStart(5);
     }
@@ -375,13 +404,19 @@ class StandbyTest {
 
         assertEquals(
                 List.of("StandbyStarted", "TakeoverStarted", "WriterSwitched"),
-                world.written().stream().map(event -> event.getClass().getSimpleName()).dropWhile(name -> !name.equals("StandbyStarted")).toList());
-        assertTrue(world.catalog.views.stream().allMatch(view -> view.scaleState().equals("STEADY") && !view.freezeNewCheckouts()));
+                world.written().stream()
+                        .map(event -> event.getClass().getSimpleName())
+                        .dropWhile(name -> !name.equals("StandbyStarted"))
+                        .toList());
+        assertTrue(world.catalog.views.stream()
+                .allMatch(view -> view.scaleState().equals("STEADY") && !view.freezeNewCheckouts()));
         assertEquals(Map.of(), world.catalog.operations);
         DatabaseChange event = world.catalog.changes.getLast();
-        assertEquals(List.of("takeover", "generation 2", "generation 3"), List.of(event.kind(), event.from(), event.to()));
+        assertEquals(
+                List.of("takeover", "generation 2", "generation 3"), List.of(event.kind(), event.from(), event.to()));
         assertTrue(event.reason().contains("it crashed"), event::reason);
-        assertTrue(world.catalog.changes.stream().noneMatch(change -> change.kind().equals("scale_state")));
+        assertTrue(
+                world.catalog.changes.stream().noneMatch(change -> change.kind().equals("scale_state")));
         assertEquals(List.of(3, "ready", 1.0), List.of(view().generation(), view().state(), takeovers("completed")));
 
         world.say(new QuorumEvent.Advanced(3, LINEAGE.append(3, END), END.plus(100), List.of(), false));
@@ -490,7 +525,8 @@ class StandbyTest {
     @Test
     void givenARunningJob_whenTheStandbyTakesOver_thenTheJobsAreInDoubtAndTheNewWriterIsAsked() {
         follows();
-        world.report(new GenerationEvent.Jobs(2, 1, 0, false, JobSchedulerTest.report(world, Duration.ofHours(1), List.of("job 7"), List.of())));
+        world.report(new GenerationEvent.Jobs(
+                2, 1, 0, false, JobSchedulerTest.report(world, Duration.ofHours(1), List.of("job 7"), List.of())));
 
         promised(writerCrashes(), END);
         promoted();

@@ -257,11 +257,16 @@ final class World {
                             }
 
                             @Override
- public boolean hasBetterNodeForStandby(String databaseId, int standby, int writer, String image, io.spg99.compute.generation.Profile profile) {
- return hasBetterNodeForStandby.get();
- }
+                            public boolean hasBetterNodeForStandby(
+                                    String databaseId,
+                                    int standby,
+                                    int writer,
+                                    String image,
+                                    io.spg99.compute.generation.Profile profile) {
+                                return hasBetterNodeForStandby.get();
+                            }
 
- @Override
+                            @Override
                             public void countRefusal() {
                                 refusals.incrementAndGet();
                             }
@@ -328,8 +333,8 @@ final class World {
                     case GenerationCommand.Measure measure -> measured.add(spec.generation());
                     case GenerationCommand.Attend attend -> attended.add(spec.generation());
                     case GenerationCommand.ShareWorkingSet share -> shared.add(spec.generation());
- case GenerationCommand.TimelineAt timeline -> timelines.add(timeline);
- case GenerationCommand.MaintainAtStop maintain ->
+                    case GenerationCommand.TimelineAt timeline -> timelines.add(timeline);
+                    case GenerationCommand.MaintainAtStop maintain ->
                         maintenance.getRef().tell(message);
                     case GenerationCommand.EndMaintenance end ->
                         maintenance.getRef().tell(message);

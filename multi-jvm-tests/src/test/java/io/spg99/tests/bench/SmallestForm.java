@@ -246,7 +246,8 @@ enum SmallestForm {
     /** With the shipped failure detector, a busy machine would also remove nodes that are only late. */
     FAILOVER(
             Subject.CLUSTERS,
-            "failover --rows idle,busy,wake --sizes 1MB --standby true --seconds 1 --faults killed --rounds 1" + " --set pekko.cluster.failure-detector.heartbeat-interval=1s"
+            "failover --rows idle,busy,wake --sizes 1MB --standby true --seconds 1 --faults killed --rounds 1"
+                    + " --set pekko.cluster.failure-detector.heartbeat-interval=1s"
                     + " --set pekko.cluster.failure-detector.acceptable-heartbeat-pause=6s",
             """
             its power fails # # #

@@ -63,8 +63,14 @@ class StandbyFaultsIT {
     void start() throws IOException {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         started = MachineCluster.start(DevProcess.temporaryDirectory(), SETTINGS);
-        HealthyCluster.await(cluster()::awaitAllReady, List.of(cluster().api(1), cluster().api(2), cluster().api(3)), MachineCluster.ALL);
-        tenant = cluster().api(1).post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}").body();
+        HealthyCluster.await(
+                cluster()::awaitAllReady,
+                List.of(cluster().api(1), cluster().api(2), cluster().api(3)),
+                MachineCluster.ALL);
+        tenant = cluster()
+                .api(1)
+                .post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}")
+                .body();
     }
 
     @AfterAll
@@ -77,8 +83,14 @@ class StandbyFaultsIT {
     @BeforeEach
     void openLedger() throws Exception {
         database = "db" + ++made;
-        cluster().api(1).post("/v2/tenants/" + TENANT + "/dbs", "{\"name\": \"%s\", \"standby\": true}".formatted(database));
-        ledger = new Ledger(cluster().jdbcUrl(database, MachineCluster.GATEWAY) + "&connectTimeout=3&socketTimeout=15", tenant.path("pg_user").asText(), tenant.path("pg_password").asText()).thinking(Duration.ofMillis(25));
+        cluster()
+                .api(1)
+                .post("/v2/tenants/" + TENANT + "/dbs", "{\"name\": \"%s\", \"standby\": true}".formatted(database));
+        ledger = new Ledger(
+                        cluster().jdbcUrl(database, MachineCluster.GATEWAY) + "&connectTimeout=3&socketTimeout=15",
+                        tenant.path("pg_user").asText(),
+                        tenant.path("pg_password").asText())
+                .thinking(Duration.ofMillis(25));
         ledger.createTable();
         ledger.start(2);
         ledger.awaitProgress(20);
@@ -108,8 +120,14 @@ class StandbyFaultsIT {
     @MethodSource("faults")
     void whenTheStandbysMachineIsLost_thenTheWriterGoesOnAndGetsAnother(MachineFault fault) throws Exception {
         lose(standby(first), fault, () -> {
-            JsonNode after = cluster().api(writer(first)).awaitDatabase(TENANT, database, Limits.HANG,
-                    view -> view.path("standby_state").asText().equals("following") && standby(view) != standby(first));
+            JsonNode after = cluster()
+                    .api(writer(first))
+                    .awaitDatabase(
+                            TENANT,
+                            database,
+                            Limits.HANG,
+                            view -> view.path("standby_state").asText().equals("following")
+                                    && standby(view) != standby(first));
             assertEquals(first.path("generation"), after.path("generation"));
             assertEquals(Map.of(), ledger.failures());
         });
@@ -128,7 +146,8 @@ class StandbyFaultsIT {
 
     @ParameterizedTest
     @MethodSource("faults")
-    void givenAWriterApartFromItsActor_whenTheActorsMachineIsLost_thenTheStandbyTakesOver(MachineFault fault) throws Exception {
+    void givenAWriterApartFromItsActor_whenTheActorsMachineIsLost_thenTheStandbyTakesOver(MachineFault fault)
+            throws Exception {
         killWriter(first);
         JsonNode second = awaitNextWriter(1);
         assertEquals(standby(first), writer(second));
@@ -181,16 +200,24 @@ class StandbyFaultsIT {
 
     /** Returns the standby's processes. */
     private List<Long> beginTakeoverByFrozenStandby() throws IOException {
-        List<Long> frozen = PostgresProcesses.ofDatabase(cluster().data(standby(first)), first.path("id").asText());
+        List<Long> frozen = PostgresProcesses.ofDatabase(
+                cluster().data(standby(first)), first.path("id").asText());
         send(ProcessSignal.STOP, frozen);
         killWriter(first);
-        Awaitility.await("the takeover has begun").atMost(Limits.HANG)
-                .until(() -> !cluster().api(writer(first)).database(TENANT, database).path("standby_state").asText().equals("following"));
+        Awaitility.await("the takeover has begun")
+                .atMost(Limits.HANG)
+                .until(() -> !cluster()
+                        .api(writer(first))
+                        .database(TENANT, database)
+                        .path("standby_state")
+                        .asText()
+                        .equals("following"));
         return frozen;
     }
 
     private void killWriter(JsonNode view) throws IOException {
-        ProcessSignal.KILL.send(PostgresProcesses.postmaster(cluster().data(writer(view)), view.path("id").asText()));
+        ProcessSignal.KILL.send(PostgresProcesses.postmaster(
+                cluster().data(writer(view)), view.path("id").asText()));
     }
 
     private JsonNode awaitNextWriter(int asked) {
@@ -198,8 +225,11 @@ class StandbyFaultsIT {
     }
 
     private void awaitTakeovers(int count, int standby) {
-        Awaitility.await("the takeover").atMost(Limits.HANG).ignoreExceptionsInstanceOf(UncheckedIOException.class)
-                .until(() -> standbys(standby).takeovers() == count && cluster().writersMachine(standby, TENANT, database) == standby);
+        Awaitility.await("the takeover")
+                .atMost(Limits.HANG)
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .until(() -> standbys(standby).takeovers() == count
+                        && cluster().writersMachine(standby, TENANT, database) == standby);
     }
 
     private static void send(ProcessSignal signal, List<Long> processes) throws IOException {

@@ -96,21 +96,21 @@ final class ServerSteps {
     }
 
     /** The setting may stay on, so that the next steps meet a standby. */
-static String takeOver(Scenario scenario, Model database) throws SQLException {
-Tenant tenant = scenario.tenant;
-Standbys standbys = new Standbys(tenant.api(), tenant.name, database.name, Limits.HANG);
-tenant.set(database, "standby", true);
-tenant.execute(database, "SELECT");
-standbys.awaitFollowing();
-int before = standbys.takeovers();
-String killed = killWriter(scenario, database);
-Tenant.await("the takeover").until(() -> standbys.takeovers() > before);
-boolean stays = scenario.random.nextBoolean();
-tenant.set(database, "standby", stays);
-return killed + ", then standby = " + stays;
-}
+    static String takeOver(Scenario scenario, Model database) throws SQLException {
+        Tenant tenant = scenario.tenant;
+        Standbys standbys = new Standbys(tenant.api(), tenant.name, database.name, Limits.HANG);
+        tenant.set(database, "standby", true);
+        tenant.execute(database, "SELECT");
+        standbys.awaitFollowing();
+        int before = standbys.takeovers();
+        String killed = killWriter(scenario, database);
+        Tenant.await("the takeover").until(() -> standbys.takeovers() > before);
+        boolean stays = scenario.random.nextBoolean();
+        tenant.set(database, "standby", stays);
+        return killed + ", then standby = " + stays;
+    }
 
-/** The database comes back asleep, with everything that the model has. */
+    /** The database comes back asleep, with everything that the model has. */
     static String deleteAndUndelete(Scenario scenario, Model database) throws SQLException {
         Tenant tenant = scenario.tenant;
         String path = tenant.path(database.name);

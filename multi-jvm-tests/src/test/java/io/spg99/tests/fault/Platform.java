@@ -114,7 +114,8 @@ final class Platform implements AutoCloseable {
                 "--idle-timeout",
                 "never",
                 "-Dspg99.lifecycle.handoff.cooldown=1s",
-                "-Dspg99.lifecycle.handoff.answer-limit=2s", "-Dspg99.lifecycle.handoff.takeover-stall=10s",
+                "-Dspg99.lifecycle.handoff.answer-limit=2s",
+                "-Dspg99.lifecycle.handoff.takeover-stall=10s",
                 "-Dspg99.lifecycle.handoff.retry-max=2s");
     }
 

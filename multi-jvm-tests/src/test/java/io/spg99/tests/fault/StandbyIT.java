@@ -30,7 +30,6 @@ import org.postgresql.PGNotification;
 
 /** A database's standby from end to end, on one machine. {@code StandbyFaultsIT} loses machines. */
 @Slow
-
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class StandbyIT {
@@ -73,7 +72,8 @@ class StandbyIT {
                 statement.execute("SELECT pg_notify('news', current_setting('application_name'))");
                 PGNotification[] heard = idle.unwrap(PGConnection.class).getNotifications(Limits.HANG_SECONDS * 1000);
                 assertEquals("kept", heard[0].getParameter());
-                DriverManager.getConnection(database.url(), "clerk", "round" + round).close();
+                DriverManager.getConnection(database.url(), "clerk", "round" + round)
+                        .close();
                 long runs = database.number(RUNS);
                 eventually("a run of the job").until(() -> database.number(RUNS) > runs);
                 long generation = database.generation();
@@ -82,13 +82,17 @@ class StandbyIT {
             }
             ledger.stop();
             ledger.verify();
-            assertEquals(rounds, database.number("SELECT count(*) FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data LIKE 'table public.item:%'"));
+            assertEquals(
+                    rounds,
+                    database.number(
+                            "SELECT count(*) FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data LIKE 'table public.item:%'"));
         }
     }
 
     @Test
     @LongRunning
-    void givenAFrozenStandby_whenTheWriterWorksAndThenCrashes_thenNoCommitWaitsAndAnOrdinaryStartFollows() throws Exception {
+    void givenAFrozenStandby_whenTheWriterWorksAndThenCrashes_thenNoCommitWaitsAndAnOrdinaryStartFollows()
+            throws Exception {
         try (Ledger ledger = database.openLedger(4, 50)) {
             long generation = standbys.awaitFollowing().path("generation").asLong();
             List<Long> frozen = standbysProcesses();
@@ -157,7 +161,8 @@ class StandbyIT {
     }
 
     private Path writersDirectory() throws IOException {
-        return WriterAgent.of(platform.data(), database.id(), database.generation()).directory();
+        return WriterAgent.of(platform.data(), database.id(), database.generation())
+                .directory();
     }
 
     private void killWriter() throws IOException {
@@ -167,7 +172,9 @@ class StandbyIT {
     /** No replica may run. */
     private List<Long> standbysProcesses() throws IOException {
         Path writer = writersDirectory();
-        List<Long> others = database.processes().stream().filter(pid -> !PostgresProcesses.workingDirectory(pid).startsWith(writer)).toList();
+        List<Long> others = database.processes().stream()
+                .filter(pid -> !PostgresProcesses.workingDirectory(pid).startsWith(writer))
+                .toList();
         assertFalse(others.isEmpty());
         return others;
     }

@@ -80,31 +80,47 @@ class StandbyServerTest {
     private ActorRef<GenerationCommand> startStandby() throws SQLException {
         RedoJob wal = timeline.running(written());
         GenerationSpec spec = timeline.spec(timeline.generation() + 1, OptionalInt.of(timeline.generation()));
-        ActorRef<GenerationCommand> standby = timelines.safekeepers.kit().spawn(ComputeGeneration.create(spec, timeline.node, owner.getRef()));
+        ActorRef<GenerationCommand> standby =
+                timelines.safekeepers.kit().spawn(ComputeGeneration.create(spec, timeline.node, owner.getRef()));
         standby.tell(new GenerationCommand.Recover(new Recovery(wal.history(), wal.end(), wal.sources())));
         return standby;
     }
 
     /** Returns the standby's socket. */
     private Path awaitReplay(Lsn position) {
-        return next(GenerationEvent.Followed.class, followed -> !followed.replayed().isBefore(position)).readable().orElseThrow().socket().orElseThrow();
-}
+        return next(
+                        GenerationEvent.Followed.class,
+                        followed -> !followed.replayed().isBefore(position))
+                .readable()
+                .orElseThrow()
+                .socket()
+                .orElseThrow();
+    }
 
-private <T extends GenerationEvent> T next(Class<T> kind, Predicate<T> wanted) {
-return kind.cast(owner.fishForMessage(Limits.HANG, event -> kind.isInstance(event) && wanted.test(kind.cast(event)) ? FishingOutcomes.complete() : event instanceof GenerationEvent.Ended ? FishingOutcomes.fail(event.toString()) : FishingOutcomes.continueAndIgnore()).getLast());
-}
+    private <T extends GenerationEvent> T next(Class<T> kind, Predicate<T> wanted) {
+        return kind.cast(owner.fishForMessage(
+                        Limits.HANG,
+                        event -> kind.isInstance(event) && wanted.test(kind.cast(event))
+                                ? FishingOutcomes.complete()
+                                : event instanceof GenerationEvent.Ended
+                                        ? FishingOutcomes.fail(event.toString())
+                                        : FishingOutcomes.continueAndIgnore())
+                .getLast());
+    }
 
     private List<String> keys(String kind) throws IOException {
         return timelines.objects.list("timelines/" + timeline.base.timeline() + "/" + kind + "/");
     }
 
     private static Lsn restartOf(Connection standby, String slot) throws SQLException {
-        return Lsn.parse(Workload.ask(standby, "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = '" + slot + "'"));
+        return Lsn.parse(
+                Workload.ask(standby, "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = '" + slot + "'"));
     }
 
     private static boolean hasLastBlock(Path file) throws IOException {
         byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
-        return IntStream.range(Math.max(0, bytes.length - RelationFile.BLOCK), bytes.length).anyMatch(at -> bytes[at] != 0);
+        return IntStream.range(Math.max(0, bytes.length - RelationFile.BLOCK), bytes.length)
+                .anyMatch(at -> bytes[at] != 0);
     }
 
     @Test
@@ -124,7 +140,8 @@ return kind.cast(owner.fishForMessage(Limits.HANG, event -> kind.isInstance(even
         Path read = files.resolve(ask("SELECT count(*) FROM read", "SELECT pg_relation_filepath('read')"));
         Path unread = files.resolve(ask("SELECT pg_relation_filepath('unread')"));
         timeline.tell(GenerationCommand.ShareWorkingSet.INSTANCE);
-        await("the writer's list").until(() -> keys("hot").getLast().contains("/%08X-".formatted(timeline.generation())));
+        await("the writer's list")
+                .until(() -> keys("hot").getLast().contains("/%08X-".formatted(timeline.generation())));
 
         ActorRef<GenerationCommand> standby = startStandby();
 
@@ -137,25 +154,39 @@ return kind.cast(owner.fishForMessage(Limits.HANG, event -> kind.isInstance(even
 
         try (Connection writer = timeline.connect();
                 Connection agent = TestTimelines.connect(socket, TestTimelines.DATABASE)) {
-            await("the release of old WAL").until(() -> !restartOf(agent, WriterNames.QUORUM_SLOT).isBefore(first));
+            await("the release of old WAL")
+                    .until(() -> !restartOf(agent, WriterNames.QUORUM_SLOT).isBefore(first));
             Manifest snapshot = timeline.publish(worker, writer);
             standby.tell(new GenerationCommand.TimelineAt(snapshot.end(), List.of(), snapshot.end()));
-            await("the switch").until(() -> keys("readers"), holds -> holds.size() == 1 && holds.getFirst().contains("%016X".formatted(snapshot.end().value())));
+            await("the switch")
+                    .until(
+                            () -> keys("readers"),
+                            holds -> holds.size() == 1
+                                    && holds.getFirst()
+                                            .contains("%016X"
+                                                    .formatted(snapshot.end().value())));
             await("the writer's own pin").until(() -> timeline.reads(snapshot));
 
             Workload.run(agent, "SELECT pg_wal_replay_pause()");
-            await("the pause").until(() -> Workload.ask(agent, "SELECT pg_get_wal_replay_pause_state()").equals("paused"));
+            await("the pause")
+                    .until(() -> Workload.ask(agent, "SELECT pg_get_wal_replay_pause_state()")
+                            .equals("paused"));
             // The stream has not got this commit yet, because the quorum's actor has not heard of it.
             Workload.run(writer, "INSERT INTO counted SELECT generate_series(1001, 5000)");
- writer.abort(Runnable::run);
- timeline.kill();
+            writer.abort(Runnable::run);
+            timeline.kill();
             timeline.takeOver(timeline.prepare(), standby, owner);
 
             // Own limit: a promotion would end the pause, and a candidate's comes after 100 ms.
-            await("no promotion").during(Duration.ofMillis(500)).until(() -> Workload.ask(agent, "SELECT pg_is_in_recovery()").equals("t"));
+            await("no promotion")
+                    .during(Duration.ofMillis(500))
+                    .until(() ->
+                            Workload.ask(agent, "SELECT pg_is_in_recovery()").equals("t"));
             Workload.run(agent, "SELECT pg_wal_replay_resume()");
             assertEquals(Optional.empty(), timeline.awaitServing());
-            await("the pin of the new writer").until(() -> timeline.reads(snapshot) && timeline.held().getFirst().contains("/%08X-".formatted(timeline.generation())));
+            await("the pin of the new writer")
+                    .until(() -> timeline.reads(snapshot)
+                            && timeline.held().getFirst().contains("/%08X-".formatted(timeline.generation())));
         }
 
         assertEquals("5001", ask("INSERT INTO counted VALUES (0)", "SELECT count(*) FROM counted"));
@@ -188,8 +219,10 @@ return kind.cast(owner.fishForMessage(Limits.HANG, event -> kind.isInstance(even
             Lsn restart = Lsn.parse(ask(
                     "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')",
                     "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'feed'"));
-            await("the stored slot").until(() -> Workload.ask(agent, "SELECT count(*) FROM spg99_slots.slot").equals("1"));
-Lsn end = written("CREATE PUBLICATION counts FOR TABLE counted", "INSERT INTO counted VALUES (2)");
+            await("the stored slot")
+                    .until(() -> Workload.ask(agent, "SELECT count(*) FROM spg99_slots.slot")
+                            .equals("1"));
+            Lsn end = written("CREATE PUBLICATION counts FOR TABLE counted", "INSERT INTO counted VALUES (2)");
             awaitReplay(end);
 
             assertTrue(slots.advance(statement, end));
@@ -215,8 +248,11 @@ Lsn end = written("CREATE PUBLICATION counts FOR TABLE counted", "INSERT INTO co
 
         Need whole = new Need(1 << 30, 1 << 30);
         timeline.node.memory().use(new CapacitySettings(1L << 50, true, Duration.ofHours(1)));
-long used = timeline.node.memory().room().used();
-        timeline.node.memory().use(new CapacitySettings((used + whole.whole() / 2 + whole.whole() / 3) / 9 * 10, true, Duration.ofHours(1)));
+        long used = timeline.node.memory().room().used();
+        timeline.node
+                .memory()
+                .use(new CapacitySettings(
+                        (used + whole.whole() / 2 + whole.whole() / 3) / 9 * 10, true, Duration.ofHours(1)));
         Charge wake = timeline.node.memory().request(whole, Urgency.WAKE, Instant.now());
 
         await("the wake").until(() -> wake.admission().isDone());

@@ -29,7 +29,8 @@ final class StreamedWal implements WalProvider.Following {
         fetch = new WalFetch(spec.base().timeline(), identity, "standby-" + spec.generation());
         fetch.expect(from.end());
         thread = Thread.ofPlatform().daemon().start(() -> {
-            try (WalSegmentFiles files = WalSegmentFiles.forServer(pgWal, from.history(), spec.base().segmentSize())) {
+            try (WalSegmentFiles files =
+                    WalSegmentFiles.forServer(pgWal, from.history(), spec.base().segmentSize())) {
                 fetch.fetch(from.sources(), from.history(), from.end(), new Lsn(Long.MAX_VALUE), (at, bytes) -> {
                     Lsn end = at.plus(bytes.remaining());
                     files.accept(at, bytes);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-
 import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.ComputeSettings;
@@ -399,7 +398,7 @@ final class TestTimelines implements AutoCloseable {
         private final Optional<ReadThroughCaches> cache;
         private Profile profile = Profile.L1;
         String image = images.key();
- boolean logical;
+        boolean logical;
         final TestProbe<QuorumEvent> events = safekeepers.kit().createTestProbe(QuorumEvent.class);
         final ActorRef<QuorumCommand> quorum;
         private int generation = TimelineBase.CREATION;
@@ -548,7 +547,17 @@ final class TestTimelines implements AutoCloseable {
                     base,
                     number,
                     configured,
-                    profile, follows, 0, Optional.empty(), 0, Optional.empty(), logical, WriteLimits.NONE, Optional.empty(), List.of(), follows.isPresent());
+                    profile,
+                    follows,
+                    0,
+                    Optional.empty(),
+                    0,
+                    Optional.empty(),
+                    logical,
+                    WriteLimits.NONE,
+                    Optional.empty(),
+                    List.of(),
+                    follows.isPresent());
         }
 
         /** Returns the reason if the generation does not come up. */
@@ -564,11 +573,15 @@ final class TestTimelines implements AutoCloseable {
         }
 
         /** Promotes the standby, whose number must be that of {@code prepared}. */
-        void takeOver(QuorumReply.Prepared prepared, ActorRef<GenerationCommand> standby, TestProbe<GenerationEvent> itsOwner) {
+        void takeOver(
+                QuorumReply.Prepared prepared,
+                ActorRef<GenerationCommand> standby,
+                TestProbe<GenerationEvent> itsOwner) {
             current = Optional.of(prepared);
             actor = standby;
             owner = itsOwner;
-            actor.tell(new GenerationCommand.TakeOver(new Recovery(prepared.history(), prepared.end(), prepared.sources())));
+            actor.tell(new GenerationCommand.TakeOver(
+                    new Recovery(prepared.history(), prepared.end(), prepared.sources())));
         }
 
         void tell(GenerationCommand command) {
@@ -661,8 +674,8 @@ final class TestTimelines implements AutoCloseable {
         GenerationEvent event = owner.receiveMessage();
         while (event instanceof GenerationEvent.Load
                 || event instanceof GenerationEvent.Busy
- || event instanceof GenerationEvent.Followed
- || event instanceof GenerationEvent.Slots
+                || event instanceof GenerationEvent.Followed
+                || event instanceof GenerationEvent.Slots
                 || event instanceof GenerationEvent.Logins
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {

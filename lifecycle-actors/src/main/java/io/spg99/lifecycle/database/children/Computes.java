@@ -247,9 +247,7 @@ public final class Computes {
         markReady();
     }
 
-    
-    private Child spawn(
-            Existing database, int generation, Role role, int failures, Optional<Instant> wantedSince) {
+    private Child spawn(Existing database, int generation, Role role, int failures, Optional<Instant> wantedSince) {
         DatabaseSpec spec = database.spec();
         Base base = database.made();
         GenerationSpec start = new GenerationSpec(
@@ -260,15 +258,19 @@ public final class Computes {
                 base.timeline(),
                 generation,
                 database.configured(),
-                actor.services().profiles().apply(role == Role.STANDBY ? database.runningProfile() : database.chosenProfile()),
- role == Role.WRITER ? OptionalInt.empty() : OptionalInt.of(database.generation()),
+                actor.services()
+                        .profiles()
+                        .apply(role == Role.STANDBY ? database.runningProfile() : database.chosenProfile()),
+                role == Role.WRITER ? OptionalInt.empty() : OptionalInt.of(database.generation()),
                 failures,
                 wantedSince,
                 database.lastWriting(),
                 Optional.of(spec.tenant()),
                 spec.tunables().readers().logicalReplication(),
                 writeLimits(spec.tunables().limits()),
-                IcuLocale.of(spec), spec.tunables().libraries(), role == Role.STANDBY);
+                IcuLocale.of(spec),
+                spec.tunables().libraries(),
+                role == Role.STANDBY);
         // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
         actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
         return spawn(generation, actor.services().generation().apply(start, events), Optional.of(start.libraries()));

@@ -119,11 +119,11 @@ public final class JobScheduler {
                 onStopping(stop.cause());
             } else if (event instanceof DatabaseEvent.GenerationEnded ended) {
                 // The candidate of a handoff may have served too.
- onWriterEnded(after.nextGeneration() - 1, ended.orderly());
- demand.clearOnlyJobs();
+                onWriterEnded(after.nextGeneration() - 1, ended.orderly());
+                demand.clearOnlyJobs();
             } else if (event instanceof DatabaseEvent.TakeoverStarted) {
- onWriterEnded(after.generation(), false);
- } else if (event instanceof DatabaseEvent.TimelineReplaced replaced) {
+                onWriterEnded(after.generation(), false);
+            } else if (event instanceof DatabaseEvent.TimelineReplaced replaced) {
                 time.onWriterEnded(replaced.lastGeneration(), false);
             } else if (event instanceof DatabaseEvent.WakeFailed) {
                 wake.release();
@@ -170,7 +170,7 @@ public final class JobScheduler {
 
     /** The jobs of a lost writer do not wait for the catalog's next round. */
     private void onWriterEnded(int generation, boolean orderly) {
- time.onWriterEnded(generation, orderly && running().isEmpty() && !awaitsAnswer);
+        time.onWriterEnded(generation, orderly && running().isEmpty() && !awaitsAnswer);
         if (!orderly && !causes().isEmpty()) {
             markDue(actor.now());
         }

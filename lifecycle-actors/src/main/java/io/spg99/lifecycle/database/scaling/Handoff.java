@@ -614,7 +614,8 @@ public final class Handoff {
         frozenSince = mark;
         takeover = Optional.of(new Takeover(reason, timings.takeoverStall(), standby.recovery()));
         pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
-        return askForPromises(database, standby.standby(), "writer lost: " + reason, new TakeoverStarted(reason, actor.now()));
+        return askForPromises(
+                database, standby.standby(), "writer lost: " + reason, new TakeoverStarted(reason, actor.now()));
     }
 
     private Step onReplayed(Takeover running, Lsn replayed) {
@@ -638,7 +639,11 @@ public final class Handoff {
             return Step.act(() -> actor.tellSelf(Database.Leave.INSTANCE));
         }
         phase("stop");
-        return askForPromises(database, database.scaling().candidate(), "the old writer has flushed its WAL to the quorum or has stopped", new CandidateStarting(actor.now()));
+        return askForPromises(
+                database,
+                database.scaling().candidate(),
+                "the old writer has flushed its WAL to the quorum or has stopped",
+                new CandidateStarting(actor.now()));
     }
 
     /** The number was persisted when the candidate was started, so the request need not wait for the journal. */
@@ -654,7 +659,7 @@ public final class Handoff {
     }
 
     public Step onQuorum(Existing database, Outcome<?> outcome) {
- if (!database.scaleState().promotes()) {
+        if (!database.scaleState().promotes()) {
             return Step.NOTHING;
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Prepared prepared) {
@@ -675,7 +680,7 @@ public final class Handoff {
     }
 
     public Step onAccepting(Existing database, GenerationEvent.Accepting event) {
- if (!database.scaleState().promotes()) {
+        if (!database.scaleState().promotes()) {
             return Step.NOTHING;
         }
         phase("take_over");
@@ -687,14 +692,14 @@ public final class Handoff {
         return Step.act(() -> {
             // A login ahead of time would find the roles as they were.
             if (!event.changesRoles()) {
-pools.announce(database.scaling().candidate(), event.writer());
-}
+                pools.announce(database.scaling().candidate(), event.writer());
+            }
             quorum.followCandidate(database, event.writer());
         });
     }
 
     public Step onConfigured(Existing database, GenerationEvent.Configured event) {
- if (!database.scaleState().promotes()) {
+        if (!database.scaleState().promotes()) {
             return Step.NOTHING;
         }
         configured = OptionalInt.of(event.version());
@@ -712,19 +717,26 @@ pools.announce(database.scaling().candidate(), event.writer());
         }
         awaitsQuorum = false;
         boolean tookOver = takeover.isPresent();
-        return Step.go(takeover.map(done -> "the standby has taken over, because the writer was lost: " + done.reason()).orElse("the candidate is configured and the Safekeepers stream its WAL"),
+        return Step.go(
+                takeover.map(done -> "the standby has taken over, because the writer was lost: " + done.reason())
+                        .orElse("the candidate is configured and the Safekeepers stream its WAL"),
                 state -> {
                     actor.timers().cancel(HandoffTimer.SWITCH);
                     computes.promoteCandidate();
                     phase("switch");
                     if (tookOver) {
- metrics.standbys().takeoverEnded(true);
- takeover = Optional.empty();
- } else {
- metrics.completed(phases); 
-}
+                        metrics.standbys().takeoverEnded(true);
+                        takeover = Optional.empty();
+                    } else {
+                        metrics.completed(phases);
+                    }
                     actor.log()
-                            .info("%s: generation=%d profile=%s %s".formatted(tookOver ? "takeover" : "handoff", state.generation(), state.runningProfile(), describe(phases)));
+                            .info("%s: generation=%d profile=%s %s"
+                                    .formatted(
+                                            tookOver ? "takeover" : "handoff",
+                                            state.generation(),
+                                            state.runningProfile(),
+                                            describe(phases)));
                     lineage = Optional.empty();
                     failures = 0;
                     actor.tellSelf(Proceed.INSTANCE);
@@ -780,15 +792,15 @@ pools.announce(database.scaling().candidate(), event.writer());
                 // The promises for the candidate fence the old writer, in case it is still writing.
                 yield onWriterEnded(database);
             }
-            case SWITCH ->
-                state.promotes() ? onSwitchLimit() : Step.NOTHING;
+            case SWITCH -> state.promotes() ? onSwitchLimit() : Step.NOTHING;
             case COOLDOWN -> state == ScaleState.COOLDOWN ? endCooldown() : Step.NOTHING;
         };
     }
 
     private Step onSwitchLimit() {
         return takeover.filter(Takeover::isReplaying).isPresent()
-                ? lost("the standby has made no progress for " + timings.takeoverStall().toMillis() + " ms")
+                ? lost("the standby has made no progress for "
+                        + timings.takeoverStall().toMillis() + " ms")
                 : lost("the candidate was not ready within " + timings.switchLimit());
     }
 

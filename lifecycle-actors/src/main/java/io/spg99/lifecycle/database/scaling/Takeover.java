@@ -69,9 +69,14 @@ final class Takeover {
             return Verdict.UNCHANGED;
         }
         Duration elapsed = Duration.between(first.get().at(), now);
-        double restMillis = (double) elapsed.toMillis() * end.get().minus(replayed) / replayed.minus(first.get().replayed());
+        double restMillis = (double) elapsed.toMillis()
+                * end.get().minus(replayed)
+                / replayed.minus(first.get().replayed());
         // The estimate of an ordinary start can be too high, so only half of it counts.
-        long allowedMillis = recovery.toMillis() / 2 + Math.max(0, stall.minus(elapsed).toMillis());
-        return elapsed.compareTo(LEAST_MEASURED) >= 0 && restMillis > allowedMillis ? Verdict.TOO_SLOW : Verdict.PROGRESSES;
+        long allowedMillis =
+                recovery.toMillis() / 2 + Math.max(0, stall.minus(elapsed).toMillis());
+        return elapsed.compareTo(LEAST_MEASURED) >= 0 && restMillis > allowedMillis
+                ? Verdict.TOO_SLOW
+                : Verdict.PROGRESSES;
     }
 }

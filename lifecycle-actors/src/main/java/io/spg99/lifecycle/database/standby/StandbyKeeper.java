@@ -100,7 +100,15 @@ public final class StandbyKeeper {
     private Instant meteredAt = Instant.MIN;
     private Instant sharedAt = Instant.MIN;
 
-    public StandbyKeeper(DatabaseContext actor, Computes computes, ClientDemand demand, StorageProgress storage, Handoff handoff, Stopping stopping, DatabaseStatus status, CatalogProjection projection) {
+    public StandbyKeeper(
+            DatabaseContext actor,
+            Computes computes,
+            ClientDemand demand,
+            StorageProgress storage,
+            Handoff handoff,
+            Stopping stopping,
+            DatabaseStatus status,
+            CatalogProjection projection) {
         this.actor = actor;
         this.computes = computes;
         this.demand = demand;
@@ -114,15 +122,20 @@ public final class StandbyKeeper {
 
     private static boolean isOn(Existing database) {
         return database.lifecycle() == Lifecycle.READY
-                && Boolean.parseBoolean(DatabaseSetting.STANDBY.valueIn(database.spec().tunables().more()));
+                && Boolean.parseBoolean(DatabaseSetting.STANDBY.valueIn(
+                        database.spec().tunables().more()));
     }
 
     private boolean isWanted(Existing database) {
-        return isOn(database) && !database.scaleState().hasCandidate() && !stopping.isLeaving() && !isBeingReplaced(database);
+        return isOn(database)
+                && !database.scaleState().hasCandidate()
+                && !stopping.isLeaving()
+                && !isBeingReplaced(database);
     }
 
     private boolean isBeingReplaced(Existing database) {
-        return TimelineFacts.isBeingReplaced(database, actor.services()) && !TimelineFacts.isInTrial(database, actor.services());
+        return TimelineFacts.isBeingReplaced(database, actor.services())
+                && !TimelineFacts.isInTrial(database, actor.services());
     }
 
     /** Runs after each step of the actor. */
@@ -139,9 +152,13 @@ public final class StandbyKeeper {
             failures = 0;
         } else if (running.isEmpty() && start == Start.NONE) {
             start = Start.PAUSING;
-            actor.timers().start(Timer.STANDBY, failures == 0 ? FIRST_PAUSE : timings().retry(failures));
+            actor.timers()
+                    .start(
+                            Timer.STANDBY,
+                            failures == 0 ? FIRST_PAUSE : timings().retry(failures));
         }
-        running.ifPresent(standby -> storage.walOfWriter(database).ifPresent(wal -> standby.onQuorum(wal.end(), actor.now())));
+        running.ifPresent(
+                standby -> storage.walOfWriter(database).ifPresent(wal -> standby.onQuorum(wal.end(), actor.now())));
         publish(database);
     }
 
@@ -162,12 +179,19 @@ public final class StandbyKeeper {
     }
 
     private StandbyView describe(StandbyProgress standby) {
-        String node = actor.services().relocation().nodeOf(actor.id(), standby.generation()).orElse(actor.services().workerId());
-        return new StandbyView(standby.isFollowing() ? StandbyView.FOLLOWING : StandbyView.STARTING, Optional.of(node), standby.lag(actor.now()));
+        String node = actor.services()
+                .relocation()
+                .nodeOf(actor.id(), standby.generation())
+                .orElse(actor.services().workerId());
+        return new StandbyView(
+                standby.isFollowing() ? StandbyView.FOLLOWING : StandbyView.STARTING,
+                Optional.of(node),
+                standby.lag(actor.now()));
     }
 
     private Optional<String> trouble() {
-        boolean keepsFailing = failures >= LASTING_FAILURES && running.filter(StandbyProgress::isFollowing).isEmpty();
+        boolean keepsFailing = failures >= LASTING_FAILURES
+                && running.filter(StandbyProgress::isFollowing).isEmpty();
         return running.flatMap(StandbyProgress::lackOfRoom)
                 .or(() -> keepsFailing ? Optional.of(lastFailure) : Optional.empty())
                 .map(reason -> "the database has no standby: " + reason);
@@ -196,7 +220,9 @@ public final class StandbyKeeper {
     private boolean canStart(Existing database) {
         return isWanted(database)
                 && storage.walOfWriter(database).isPresent()
-                && actor.services().relocation().hasOpenNode(actor.id(), database.made().image(), OptionalInt.empty());
+                && actor.services()
+                        .relocation()
+                        .hasOpenNode(actor.id(), database.made().image(), OptionalInt.empty());
     }
 
     public void onProjected(Outcome<?> outcome) {
@@ -216,7 +242,10 @@ public final class StandbyKeeper {
         }
         int generation = database.nextGeneration();
         QuorumEvent.Advanced wal = storage.walOfWriter(database).orElseThrow();
-        return Step.go("a standby starts", state -> spawn(state, generation, wal), new DatabaseEvent.StandbyStarted(generation, actor.now()));
+        return Step.go(
+                "a standby starts",
+                state -> spawn(state, generation, wal),
+                new DatabaseEvent.StandbyStarted(generation, actor.now()));
     }
 
     private void spawn(Existing database, int generation, QuorumEvent.Advanced wal) {
@@ -273,7 +302,8 @@ public final class StandbyKeeper {
     private void onFollowed(Existing database, StandbyProgress standby, GenerationEvent.Followed followed) {
         standby.onFollowed(followed, actor.now());
         if (standby.isFollowing()) {
-            handoff.offerStandby(standby.generation(), storage.recovery(database).orElse(Duration.ZERO));
+            handoff.offerStandby(
+                    standby.generation(), storage.recovery(database).orElse(Duration.ZERO));
         }
     }
 
@@ -304,7 +334,9 @@ public final class StandbyKeeper {
         if (standby.followedChecks() >= actor.timings().shortLife().toSeconds()) {
             failures = 0;
         }
-        storage.walOfWriter(database).ifPresent(wal -> computes.tellCandidate(new GenerationCommand.TimelineAt(wal.end(), wal.sources(), snapshot)));
+        storage.walOfWriter(database)
+                .ifPresent(wal ->
+                        computes.tellCandidate(new GenerationCommand.TimelineAt(wal.end(), wal.sources(), snapshot)));
         actor.timers().start(Timer.STANDBY, CHECK_INTERVAL);
         if (checks % CHECKS_PER_ROUND == 0) {
             if (demand.lastUsed().filter(used -> !used.isBefore(sharedAt)).isPresent()) {
@@ -318,7 +350,9 @@ public final class StandbyKeeper {
         long millis = Math.clamp(Duration.between(meteredAt, actor.now()).toMillis(), 0, LONGEST_METERED.toMillis());
         meteredAt = actor.now();
         if (standby.lackOfRoom().isEmpty()) {
-            actor.services().meter().used(actor.id(), millis / 1000.0 * profile(database).cpus(), 0);
+            actor.services()
+                    .meter()
+                    .used(actor.id(), millis / 1000.0 * profile(database).cpus(), 0);
         }
     }
 
@@ -333,7 +367,10 @@ public final class StandbyKeeper {
                 fail(standby.lackOfRoom().get());
             }
         } else if (standby.followedChecks() > (avoidsBestNode ? CHECKS_BEFORE_RETURN : 0)
-                && actor.services().relocation().hasBetterNodeForStandby(actor.id(), generation, writer, database.made().image(), profile(database))) {
+                && actor.services()
+                        .relocation()
+                        .hasBetterNodeForStandby(
+                                actor.id(), generation, writer, database.made().image(), profile(database))) {
             failures = 0;
             replace("another node is further from the writer");
         }
@@ -349,7 +386,11 @@ public final class StandbyKeeper {
 
     /** {@link #proceed} starts the next one. */
     private void replace(String reason) {
-        actor.log().info("the standby is replaced: generation={} reason={}", running.orElseThrow().generation(), reason);
+        actor.log()
+                .info(
+                        "the standby is replaced: generation={} reason={}",
+                        running.orElseThrow().generation(),
+                        reason);
         discard();
     }
 

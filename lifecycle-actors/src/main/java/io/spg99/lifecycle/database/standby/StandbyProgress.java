@@ -85,7 +85,9 @@ final class StandbyProgress {
             stalledChecks = 0;
             times.forgetUpTo(replayed);
         }
-        if (!following && !replayed.isBefore(began) && times.lagOf(replayed, now).compareTo(CAUGHT_UP) <= 0) {
+        if (!following
+                && !replayed.isBefore(began)
+                && times.lagOf(replayed, now).compareTo(CAUGHT_UP) <= 0) {
             following = true;
             checks = 0;
         }

@@ -153,18 +153,22 @@ public final class DatabaseStatus {
                 .filter(reason -> !database.isAsleep())
                 .or(requests::lastFailure)
                 .or(() -> restoreTrouble)
-                .or(replicas::trouble).or(() -> standbyTrouble);
+                .or(replicas::trouble)
+                .or(() -> standbyTrouble);
     }
 
     private ReadersView readers(Existing database) {
-        return replicas.addTo(ReadersView.of(database.spec().tunables().readers())).withStandby(database.lifecycle() == Lifecycle.READY ? standby : StandbyView.NONE)
+        return replicas.addTo(ReadersView.of(database.spec().tunables().readers()))
+                .withStandby(database.lifecycle() == Lifecycle.READY ? standby : StandbyView.NONE)
                 .withSlots(SlotViews.of(database, storage.known(database)))
                 .withSubscriptions(storage.known(database).subscriptions().orElse(List.of()));
     }
 
     /** Returns true if the catalog's copy is out of date now. That copy need not follow every change of the lag. */
     public boolean setStandby(StandbyView view, Optional<String> trouble) {
-        boolean changed = !view.state().equals(standby.state()) || !view.node().equals(standby.node()) || !trouble.equals(standbyTrouble);
+        boolean changed = !view.state().equals(standby.state())
+                || !view.node().equals(standby.node())
+                || !trouble.equals(standbyTrouble);
         standby = view;
         standbyTrouble = trouble;
         return changed;

@@ -69,7 +69,14 @@ public final class StateChangePublisher {
         if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
             noteScale(from, events, reason);
             if (from.scaleState() == ScaleState.TAKING_OVER && to.generation() > from.generation()) {
-                note(from, to, "takeover", "generation " + from.generation(), "generation " + to.generation(), reason, Optional.empty());
+                note(
+                        from,
+                        to,
+                        "takeover",
+                        "generation " + from.generation(),
+                        "generation " + to.generation(),
+                        reason,
+                        Optional.empty());
             }
         }
     }
@@ -105,9 +112,9 @@ public final class StateChangePublisher {
         for (DatabaseEvent event : events) {
             if (DatabaseState.transition(at, event) instanceof Existing next) {
                 ScaleState to = next.scaleState().shown();
- if (to != at.scaleState().shown()) {
- String from = at.scaleState().shown().name();
- Optional<String> handoff = Optional.of(StateOperations.handoffId(to.hasCandidate() ? next : at));
+                if (to != at.scaleState().shown()) {
+                    String from = at.scaleState().shown().name();
+                    Optional<String> handoff = Optional.of(StateOperations.handoffId(to.hasCandidate() ? next : at));
                     note(at, next, "scale_state", from, to.name(), reason, handoff);
                 }
                 at = next;

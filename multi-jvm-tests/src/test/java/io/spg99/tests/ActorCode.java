@@ -40,6 +40,7 @@ final class ActorCode {
             // The generation only holds these, and calls them in blocking steps.
             "FinalCommit",
             "Prefetch",
+            "StandbyMonitor",
             // It creates an actor, and the node's main thread closes it.
             "GenerationPart",
             // It passes control between the threads of the simulation, which has no dispatcher.

@@ -189,6 +189,7 @@ class ArchitectureTest {
             "replica",
             "status",
             "writer",
+            "standby",
             "capacity",
             "job",
             "provisioning",

@@ -117,7 +117,6 @@ public final class GenerationHost {
     }
 
     private void onAdopt(Adopt adopt) {
-
         children.forEach((child, run) -> {
             if (run.standby()
                     && run.databaseId().equals(adopt.databaseId())

@@ -1,11 +1,7 @@
 package io.spg99.compute.generation;
 
-import io.spg99.compute.slot.StandbySlots;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,21 +17,9 @@ final class StandbyUpkeep {
     /** The writer stores its prewarm list about as often. */
     private static final Duration PREWARM_INTERVAL = Duration.ofSeconds(10);
 
-    /** A server that has not answered for this long counts as frozen. */
-    private static final Duration SILENCE_LIMIT = Duration.ofSeconds(20);
-
-    /** A logical slot is stored only when its creation has ended, and then needs the WAL from that creation's start. */
-    private static final long KEEPER_DISTANCE = 128 << 20;
-
     private final GenerationContext context;
     private final Follower follower;
-    private final FollowerSession session = new FollowerSession();
-    private final StandbySlots slots;
-
-    // The step POLL_REPLAY writes these three.
-    private volatile Lsn replayed = Lsn.ZERO;
-    private volatile long answeredNanos;
-    private volatile boolean lacksWalOfSlot;
+    private final StandbyMonitor monitor;
 
     private Lsn published = Lsn.ZERO;
     private long keptNanos = System.nanoTime() - INTERVAL.toNanos();
@@ -45,21 +29,15 @@ final class StandbyUpkeep {
     StandbyUpkeep(GenerationContext context, Follower follower) {
         this.context = context;
         this.follower = follower;
-        this.slots = new StandbySlots(context.spec().logical(), KEEPER_DISTANCE);
+        this.monitor = new StandbyMonitor(context.spec().logical());
     }
 
-    /** Returns the end of the last record that was replayed, or zero until the server has answered. */
     Lsn replayed() {
-        return replayed;
+        return monitor.replayed();
     }
 
     Optional<String> failure() {
-        if (lacksWalOfSlot) {
-            return Optional.of("it has removed WAL that a new logical slot needs");
-        }
-        return !replayed.equals(Lsn.ZERO) && hasPassed(SILENCE_LIMIT, answeredNanos)
-                ? Optional.of("PostgreSQL does not respond: limit=" + SILENCE_LIMIT)
-                : Optional.empty();
+        return monitor.failure();
     }
 
     /** Returns true if the snapshot is a new one. */
@@ -73,7 +51,7 @@ final class StandbyUpkeep {
     void proceed() {
         boolean follows = context.state().get() == GenerationState.FOLLOWING;
         boolean isDue = follows && hasPassed(INTERVAL, keptNanos);
-        if (isDue || !follows || follower.received().isAfter(replayed)) {
+        if (isDue || !follows || follower.received().isAfter(replayed())) {
             follower.readableAt().ifPresent(server -> poll(server, isDue));
         }
         if (isDue) {
@@ -91,27 +69,15 @@ final class StandbyUpkeep {
     }
 
     private void poll(WriterAddress server, boolean movesSlots) {
-        if (context.steps().isRunning(Step.POLL_REPLAY)) {
-            return;
+        if (!context.steps().isRunning(Step.POLL_REPLAY)) {
+            context.steps().run(Step.POLL_REPLAY, Follower.THREADS, () -> monitor.poll(server, movesSlots));
         }
-        context.steps().run(Step.POLL_REPLAY, Follower.THREADS, () -> {
-            try (Statement statement = session.statement(server)) {
-                try (ResultSet row = statement.executeQuery("SELECT pg_last_wal_replay_lsn()")) {
-                    row.next();
-                    answeredNanos = System.nanoTime();
-                    replayed = Lsn.parse(row.getString(1));
-                }
-                if (movesSlots && !slots.advance(statement, replayed)) {
-                    lacksWalOfSlot = true;
-                }
-            }
-        });
     }
 
     private void keepSnapshot() {
         if (!context.steps().isRunning(Step.KEEP_SNAPSHOT)) {
             Lsn newest = published;
-            Lsn position = replayed;
+            Lsn position = replayed();
             lastSwitch = context.steps().run(Step.KEEP_SNAPSHOT, Follower.THREADS, () -> {
                 follower.measure();
                 follower.renewHold();
@@ -133,10 +99,6 @@ final class StandbyUpkeep {
 
     /** Does not block. */
     void stop() {
-        try {
-            session.close();
-        } catch (SQLException e) {
-            context.log().debug("the session in the standby is gone already", e);
-        }
+        monitor.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -99,9 +100,10 @@ class StandbyTest {
 
     private GenerationSpec starts(int standby) {
         seconds(2);
+        await("the standby").until(() -> world.recovering.contains(standby));
         GenerationSpec spec = world.started.getLast();
         assertEquals(standby, spec.generation());
-        assertTrue(spec.standby() && world.recovering.contains(standby));
+        assertTrue(spec.standby());
         return spec;
     }
 
@@ -163,8 +165,11 @@ class StandbyTest {
     private String expectOrdinaryStart(int generation) {
         String reason = world.expectWritten(DatabaseEvent.GenerationEnded.class).reason();
         world.expectActivityQuestion().tell(world.activity(1, 1, 1));
-        world.awaitIdle();
-        seconds(1);
+        // The answer reaches the actor through another thread, and only then does the back-off begin.
+        await("the next writer").until(() -> {
+            seconds(1);
+            return world.started.getLast().generation() == generation;
+        });
         assertEquals(generation, world.expectQuorum(QuorumCommand.Prepare.class).generation());
         assertFalse(world.started.getLast().prepareOnly());
         return reason;

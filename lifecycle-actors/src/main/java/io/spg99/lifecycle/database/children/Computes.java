@@ -24,8 +24,7 @@ import org.apache.pekko.actor.typed.Behavior;
 
 /**
  * The generation children of a Database actor: the writer, and the candidate that can replace it: that of a handoff,
- * or else the database's standby. A
- * command for a child that does not exist is dropped.
+ * or else the database's standby. A command for a child that does not exist is dropped.
  */
 public final class Computes {
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.lifecycle.model.Readers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -381,6 +382,25 @@ class StandbyTest {
                         state()));
         world.ended(2, "it crashed");
         expectOrdinaryStart(5);
+    }
+
+    @Test
+    void givenASettingThatTheWriterDoesNotHaveYet_thenNoStandbyStartsWithIt() {
+        change(ON.with(new Readers(true, 0)));
+        for (int candidate = 3; !view().scaleState().equals("FAILED"); candidate++) {
+            int next = candidate;
+            await("the candidate").until(() -> {
+                seconds(1);
+                return world.started.getLast().generation() >= next;
+            });
+            world.report(new GenerationEvent.Ended(next, false, "disk full"));
+        }
+        seconds(5);
+        assertTrue(world.started.stream().noneMatch(GenerationSpec::standby));
+
+        change(ON);
+
+        assertFalse(starts(world.started.getLast().generation() + 1).logical());
     }
 
     @Test

@@ -126,8 +126,10 @@ public final class StandbyKeeper {
                         database.spec().tunables().more()));
     }
 
+    /** A standby has the writer's settings. With others, its takeover could drop slots after a change was taken back. */
     private boolean isWanted(Existing database) {
         return isOn(database)
+                && !database.needsOtherServer()
                 && !database.scaleState().hasCandidate()
                 && !stopping.isLeaving()
                 && !isBeingReplaced(database);

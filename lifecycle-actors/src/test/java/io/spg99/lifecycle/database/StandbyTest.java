@@ -534,6 +534,17 @@ class StandbyTest {
     }
 
     @Test
+    void givenAStandbyThatAlmostStopsAfterAFastBeginning_thenItIsGivenUpWithinASecond() {
+        replaysSlowly(Duration.ofSeconds(50), 19);
+
+        world.timePasses(SECOND);
+        replayed(3, END.plus(19 * MB + 100));
+
+        expectKilled();
+        assertTrue(expectOrdinaryStart(4).contains("an ordinary start is faster"));
+    }
+
+    @Test
     void givenAStopDuringTheTakeover_thenTheNewWriterStopsCleanly() {
         follows();
         promised(writerCrashes(), END);

@@ -14,6 +14,8 @@ final class Takeover {
     /** The speed of replay is judged only after this time, because a single fetch of blocks can dominate a shorter one. */
     private static final Duration LEAST_MEASURED = Duration.ofMillis(500);
 
+    private static final Duration LONGEST_MEASURED = Duration.ofSeconds(1);
+
     enum Verdict {
         UNCHANGED,
         PROGRESSES,
@@ -29,7 +31,10 @@ final class Takeover {
     /** The recovery LSN, from the moment in which the standby is told to take over until it is promoted. */
     private Optional<Lsn> end = Optional.empty();
 
+    /** The report from which the speed is measured. It moves on, so that a fast beginning does not hide a slow rest. */
     private Optional<Report> first = Optional.empty();
+
+    private Instant began = Instant.MIN;
     private Lsn last = Lsn.ZERO;
 
     /**
@@ -66,6 +71,7 @@ final class Takeover {
         if (first.isEmpty()) {
             // A frozen standby still reports its position, so the first report is no progress.
             first = Optional.of(new Report(replayed, now));
+            began = now;
             return Verdict.UNCHANGED;
         }
         Duration elapsed = Duration.between(first.get().at(), now);
@@ -73,8 +79,11 @@ final class Takeover {
                 * end.get().minus(replayed)
                 / replayed.minus(first.get().replayed());
         // The estimate of an ordinary start can be too high, so only half of it counts.
-        long allowedMillis =
-                recovery.toMillis() / 2 + Math.max(0, stall.minus(elapsed).toMillis());
+        long allowedMillis = recovery.toMillis() / 2
+                + Math.max(0, stall.minus(Duration.between(began, now)).toMillis());
+        if (elapsed.compareTo(LONGEST_MEASURED) >= 0) {
+            first = Optional.of(new Report(replayed, now));
+        }
         return elapsed.compareTo(LEAST_MEASURED) >= 0 && restMillis > allowedMillis
                 ? Verdict.TOO_SLOW
                 : Verdict.PROGRESSES;

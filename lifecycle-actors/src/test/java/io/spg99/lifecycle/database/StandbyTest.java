@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.lifecycle.database.scaling.MoveRequest;
 import io.spg99.lifecycle.model.Readers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -556,6 +557,22 @@ class StandbyTest {
         world.following(follow);
 
         world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+    }
+
+    @Test
+    void whenTheActorMustLeaveDuringTheTakeover_thenTheStandbyIsPromotedAndStopsCleanly() {
+        follows();
+        promised(writerCrashes(), END);
+
+        world.database.tell(Database.Leave.INSTANCE);
+        seconds(1);
+
+        world.pools.expectNoMessage(Duration.ZERO);
+        promoted();
+        world.timePasses(MoveRequest.LEAVE_DRAIN);
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(3, "stopped");
+        world.expectStopped();
     }
 
     @Test

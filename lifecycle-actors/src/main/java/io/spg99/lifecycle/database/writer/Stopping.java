@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.writer;
 
+import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
@@ -325,7 +326,11 @@ public final class Stopping {
             }
             case READY -> {
                 startLeaveDeadline();
-                yield Optional.of(drainOrStop(database));
+                // During a takeover, no writer exists that could report its end.
+                yield Optional.of(
+                        database.scaleState() == ScaleState.TAKING_OVER
+                                ? defer(StopCause.MOVING)
+                                : drainOrStop(database));
             }
             case STOPPING -> Optional.of(Step.act(this::startLeaveDeadline));
         };

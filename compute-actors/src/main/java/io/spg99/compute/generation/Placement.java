@@ -196,10 +196,20 @@ public final class Placement
     public boolean hasBetterNodeForStandby(String databaseId, int standby, int writer, String image, Profile profile) {
         Comparator<Place> safestFirst = safestFirst(databaseId, writer);
         Place current = running.getOrDefault(new Run(databaseId, standby), Place.HERE);
+        return withFreeMemory(image, profile).anyMatch(place -> safestFirst.compare(place, current) < 0);
+    }
+
+    @Override
+    public boolean hasFreeNodeForStandby(String databaseId, int standby, String image, Profile profile) {
+        Optional<Address> current = addressOf(databaseId, standby);
+        return withFreeMemory(image, profile)
+                .anyMatch(place -> !place.elsewhere().equals(current));
+    }
+
+    private Stream<Place> withFreeMemory(String image, Profile profile) {
         List<Place> usable = largeEnough(usable(image), profile);
         Map<Place, Fit> fits = fits(usable, hints.atStart(profile), Urgency.STANDBY);
-        return usable.stream()
-                .anyMatch(place -> hasFreeMemory(fits.get(place)) && safestFirst.compare(place, current) < 0);
+        return usable.stream().filter(place -> hasFreeMemory(fits.get(place)));
     }
 
     @Override

@@ -40,6 +40,11 @@ public interface Relocation {
         return false;
     }
 
+    /** Returns true if another node has free memory for the standby, which cannot get that of other standbys. */
+    default boolean hasFreeNodeForStandby(String databaseId, int standby, String image, Profile profile) {
+        return false;
+    }
+
     /** Returns true if a server of this profile would not fit on any compute node, even on an empty one. */
     default boolean fitsNoNode(Profile profile) {
         return false;

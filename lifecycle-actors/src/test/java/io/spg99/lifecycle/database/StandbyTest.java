@@ -293,8 +293,10 @@ class StandbyTest {
     @Test
     void givenNoMemory_thenTheStandbyWaitsUntilAnotherNodeHasSome() {
         starts(3);
+        // A wake could get the memory of the other nodes' standbys.
+        world.hasRoomElsewhere.set(true);
         for (int second = 0; second < 20; second++) {
-            world.hasRoomElsewhere.set(second >= 15);
+            world.hasFreeNodeForStandby.set(second >= 15);
             world.generation.expectNoMessage(Duration.ZERO);
             world.report(new GenerationEvent.AwaitsRoom(3, "no memory", false));
             assertEquals(Optional.of("the database has no standby: no memory"), view().lastError());

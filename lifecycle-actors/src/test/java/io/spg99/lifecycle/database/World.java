@@ -137,6 +137,7 @@ final class World {
     final List<GenerationCommand.TimelineAt> timelines = new CopyOnWriteArrayList<>();
 
     final AtomicBoolean hasBetterNodeForStandby = new AtomicBoolean();
+    final AtomicBoolean hasFreeNodeForStandby = new AtomicBoolean();
 
     /** The commands about the maintenance of a stop, and about the end of any maintenance. */
     final TestProbe<GenerationCommand> maintenance;
@@ -264,6 +265,15 @@ final class World {
                                     String image,
                                     io.spg99.compute.generation.Profile profile) {
                                 return hasBetterNodeForStandby.get();
+                            }
+
+                            @Override
+                            public boolean hasFreeNodeForStandby(
+                                    String databaseId,
+                                    int standby,
+                                    String image,
+                                    io.spg99.compute.generation.Profile profile) {
+                                return hasFreeNodeForStandby.get();
                             }
 
                             @Override

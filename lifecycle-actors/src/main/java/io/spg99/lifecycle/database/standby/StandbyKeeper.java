@@ -365,7 +365,9 @@ public final class StandbyKeeper {
     private void reconsiderNode(Existing database, StandbyProgress standby) {
         int generation = standby.generation();
         if (standby.lackOfRoom().isPresent()) {
-            if (computes.claimRoomElsewhere(database, generation, 0)) {
+            if (actor.services()
+                    .relocation()
+                    .hasFreeNodeForStandby(actor.id(), generation, database.made().image(), profile(database))) {
                 fail(standby.lackOfRoom().get());
             }
         } else if (standby.followedChecks() > (avoidsBestNode ? CHECKS_BEFORE_RETURN : 0)

@@ -1,5 +1,8 @@
 package io.spg99.compute.image;
 
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.util.Map;
 import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.ReadThrough;
@@ -37,7 +40,7 @@ final class WorkingSet {
 
     /** Returns the writer's blocks, unless they are the same as at the last call. */
     Optional<List<BlockRange>> listIfChanged(ReadThrough agent) {
-        List<BlockRange> used = shorten(agent.used(mostBlocks(agent)));
+        List<BlockRange> used = shorten(first(smallFilesFirst(agent.used(Integer.MAX_VALUE)), mostBlocks(agent)));
         int before = listedHash;
         listedHash = used.hashCode();
         return listedHash == before ? Optional.empty() : Optional.of(used);
@@ -69,6 +72,15 @@ final class WorkingSet {
     /** The rest of the cache is left to replay. */
     private static int mostBlocks(ReadThrough agent) {
         return Math.clamp(agent.limit() / RelationFile.BLOCK / 4 * 3, 0, Integer.MAX_VALUE);
+    }
+
+    /** If not all blocks fit, those of the largest tables are left out. Indexes and small tables are read more often. */
+    static List<BlockRange> smallFilesFirst(List<BlockRange> ranges) {
+        Map<RelationFile, Long> blocks =
+                ranges.stream().collect(Collectors.groupingBy(BlockRange::file, Collectors.summingLong(BlockRange::count)));
+        return ranges.stream()
+                .sorted(Comparator.comparing(range -> blocks.getOrDefault(range.file(), 0L)))
+                .toList();
     }
 
     /** Joins neighbours until the list is short enough, and drops what is still too much. */

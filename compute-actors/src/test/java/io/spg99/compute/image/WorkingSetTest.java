@@ -32,6 +32,16 @@ class WorkingSetTest {
     }
 
     @Test
+    void anIndexComesBeforeTheLargerTableThatWasCreatedFirst() {
+        List<BlockRange> table = List.of(new BlockRange(FILE, 0, 2), new BlockRange(FILE, 20, 10));
+        BlockRange index = new BlockRange(OTHER, 0, 5);
+
+        assertEquals(
+                List.of(index, table.getFirst(), table.getLast()),
+                WorkingSet.smallFilesFirst(List.of(table.getFirst(), table.getLast(), index)));
+    }
+
+    @Test
     void aStandbyTakesNoMoreBlocksThanItsCacheHolds() {
         List<BlockRange> ranges =
                 List.of(new BlockRange(FILE, 0, 10), new BlockRange(FILE, 20, 10), new BlockRange(OTHER, 0, 1));

@@ -341,7 +341,8 @@ public final class ReadThroughCaches implements AutoCloseable {
     private void inherit(Cache cache, PageSource.PrewarmList list) {
         try {
             HotBlocks.Remembered remembered = list.read();
-            cache.inherited = remembered.hot();
+            // The list for a standby can be as large as the cache.
+            cache.inherited = WorkingSet.first(remembered.hot(), MOST_HOT);
             cache.agent.fetch(remembered.atStart()).exceptionally(e -> {
                 LOG.debug("what the last start read cannot be fetched ahead", e);
                 return null;

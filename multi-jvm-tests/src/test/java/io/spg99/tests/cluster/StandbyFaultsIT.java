@@ -63,10 +63,7 @@ class StandbyFaultsIT {
     void start() throws IOException {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         started = MachineCluster.start(DevProcess.temporaryDirectory(), SETTINGS);
-        HealthyCluster.await(
-                cluster()::awaitAllReady,
-                List.of(cluster().api(1), cluster().api(2), cluster().api(3)),
-                MachineCluster.ALL);
+        awaitHealthyCluster();
         tenant = cluster()
                 .api(1)
                 .post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}")
@@ -148,12 +145,18 @@ class StandbyFaultsIT {
     @MethodSource("faults")
     void givenAWriterApartFromItsActor_whenTheActorsMachineIsLost_thenTheStandbyTakesOver(MachineFault fault)
             throws Exception {
-        killWriter(first);
-        JsonNode second = awaitNextWriter(1);
-        assertEquals(standby(first), writer(second));
-        assertNotEquals(writer(first), standby(second));
+        JsonNode second = separateWriterFromActor();
 
         lose(writer(first), fault, () -> awaitTakeovers(2, standby(second)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("faults")
+    void givenAWriterApartFromItsActor_whenTheWritersMachineIsLost_thenTheStandbyTakesOver(MachineFault fault)
+            throws Exception {
+        JsonNode second = separateWriterFromActor();
+
+        lose(writer(second), fault, () -> awaitTakeovers(2, standby(second)));
     }
 
     @ParameterizedTest
@@ -191,11 +194,33 @@ class StandbyFaultsIT {
             ledger.awaitProgress(20);
         } finally {
             fault.end(cluster(), machine);
-            cluster().awaitAllReady();
+            awaitHealthyCluster();
         }
         ledger.awaitProgress(100);
         ledger.stop();
         ledger.verify();
+    }
+
+    private void awaitHealthyCluster() {
+        HealthyCluster.await(
+                cluster()::awaitAllReady,
+                List.of(cluster().api(1), cluster().api(2), cluster().api(3)),
+                MachineCluster.ALL);
+    }
+
+    /** Returns the database when its actor, its writer and its standby are on three machines. */
+    private JsonNode separateWriterFromActor() throws IOException {
+        killWriter(first);
+        assertEquals(standby(first), writer(awaitNextWriter(1)));
+        // A machine that has just returned may offer itself only after the standby has started on the actor's.
+        return cluster()
+                .api(1)
+                .awaitDatabase(
+                        TENANT,
+                        database,
+                        Limits.HANG,
+                        view -> view.path("standby_state").asText().equals("following")
+                                && standby(view) != writer(first));
     }
 
     /** Returns the standby's processes. */

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.Collections;
@@ -42,7 +43,8 @@ class StandbyIT {
 
     StandbyIT(Platform platform) throws Exception {
         this.platform = platform;
-        this.database = platform.createDatabase(",\"standby\":true,\"logical_replication\":true,\"replicas\":1");
+        this.database = platform.createDatabase(
+                ",\"standby\":true,\"logical_replication\":true,\"replicas\":1,\"shared_roles\":true");
         this.standbys = new Standbys(platform.dev().api(), database.tenant(), database.name(), Limits.HANG);
     }
 
@@ -54,6 +56,7 @@ class StandbyIT {
                 "CREATE EXTENSION pg_cron",
                 "SELECT cron.schedule('tick', '1 second', 'SELECT')",
                 "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')");
+        inMaintenanceDatabase("CREATE USER auditor PASSWORD 'first'");
         try (Ledger ledger = database.openLedger(4, 50);
                 Connection idle = database.connect();
                 Statement statement = idle.createStatement();
@@ -65,6 +68,7 @@ class StandbyIT {
             for (int round = 1; round <= rounds; round++) {
                 standbys.awaitFollowing();
                 database.execute("ALTER ROLE clerk PASSWORD 'round" + round + "'", "INSERT INTO item DEFAULT VALUES");
+                inMaintenanceDatabase("ALTER ROLE auditor PASSWORD 'round" + round + "'");
 
                 takeOver();
 
@@ -72,8 +76,10 @@ class StandbyIT {
                 statement.execute("SELECT pg_notify('news', current_setting('application_name'))");
                 PGNotification[] heard = idle.unwrap(PGConnection.class).getNotifications(Limits.HANG_SECONDS * 1000);
                 assertEquals("kept", heard[0].getParameter());
-                DriverManager.getConnection(database.url(), "clerk", "round" + round)
-                        .close();
+                for (String role : List.of("clerk", "auditor")) {
+                    DriverManager.getConnection(database.url(), role + "." + database.user(), "round" + round)
+                            .close();
+                }
                 long runs = database.number(RUNS);
                 eventually("a run of the job").until(() -> database.number(RUNS) > runs);
                 long generation = database.generation();
@@ -152,6 +158,14 @@ class StandbyIT {
         standbys.awaitFollowing();
         database.stop();
         eventually("the end of all servers").until(() -> database.processes().isEmpty());
+    }
+
+    private void inMaintenanceDatabase(String sql) throws SQLException {
+        String url = database.url().replace("/" + database.name() + "?", "/postgres?");
+        try (Connection connection = DriverManager.getConnection(url, database.user(), database.password());
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
     }
 
     private void takeOver() throws IOException {

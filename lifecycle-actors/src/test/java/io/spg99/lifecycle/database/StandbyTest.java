@@ -1,7 +1,5 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.lifecycle.database.scaling.MoveRequest;
-import io.spg99.lifecycle.model.Readers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,10 +10,12 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.scaling.MoveRequest;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
@@ -509,39 +509,58 @@ class StandbyTest {
         assertTrue(expectOrdinaryStart(4).contains("no progress"));
     }
 
-    /** The standby lacks 20 MB, and replays 1 MB a second. */
-    private void replaysSlowly(Duration ordinaryStart, int seconds) {
+    private void lacksTwentyMegabytes(Duration ordinaryStart) {
         starts(3);
         world.report(new GenerationEvent.Load(2, SECOND, 1, 0, 0, false, Optional.of(ordinaryStart)));
         replayed(3, END);
         promised(writerCrashes(), END.plus(20 * MB));
-        for (int second = 0; second <= seconds; second++) {
-            replayed(3, END.plus(second * MB));
-            world.timePasses(second < seconds ? SECOND : Duration.ZERO);
+        replayed(3, END);
+    }
+
+    /** The standby reports every half second, and has then replayed {@code step} more bytes. */
+    private void replays(long from, long step, int reports) {
+        for (int report = 1; report <= reports; report++) {
+            world.timePasses(SECOND.dividedBy(2));
+            replayed(3, END.plus(from + report * step));
         }
     }
 
     @Test
     void givenABacklogThatIsFasterThanAnOrdinaryStart_thenTheTimeLimitFollowsTheProgress() {
-        replaysSlowly(Duration.ofSeconds(50), 20);
+        lacksTwentyMegabytes(Duration.ofSeconds(50));
+
+        replays(0, MB / 2, 40);
 
         promoted();
     }
 
     @Test
-    void givenABacklogThatIsSlowerThanAnOrdinaryStart_thenTheStandbyIsGivenUpEarly() {
-        replaysSlowly(Duration.ofSeconds(5), 1);
+    void givenAStandbyThatWaitsForItsFirstBlocks_thenItsSlowBeginningDoesNotEndTheTakeover() {
+        lacksTwentyMegabytes(Duration.ofSeconds(5));
+
+        replays(0, 100, 2);
+        replays(0, 10 * MB, 2);
+
+        promoted();
+    }
+
+    @Test
+    void givenABacklogThatIsSlowerThanAnOrdinaryStart_thenTheStandbyIsGivenUpWithinTwoSeconds() {
+        lacksTwentyMegabytes(Duration.ofSeconds(5));
+
+        replays(0, MB / 2, 2);
+        replays(MB, 0, 1);
 
         expectKilled();
         assertTrue(expectOrdinaryStart(4).contains("an ordinary start is faster"));
     }
 
     @Test
-    void givenAStandbyThatAlmostStopsAfterAFastBeginning_thenItIsGivenUpWithinASecond() {
-        replaysSlowly(Duration.ofSeconds(50), 19);
+    void givenAStandbyThatAlmostStopsAfterAFastBeginning_thenItIsGivenUpWithinTwoSeconds() {
+        lacksTwentyMegabytes(Duration.ofSeconds(50));
+        replays(0, MB / 2, 36);
 
-        world.timePasses(SECOND);
-        replayed(3, END.plus(19 * MB + 100));
+        replays(18 * MB, 100, 3);
 
         expectKilled();
         assertTrue(expectOrdinaryStart(4).contains("an ordinary start is faster"));

@@ -11,11 +11,6 @@ import java.util.Optional;
  */
 final class Takeover {
 
-    /** The speed of replay is judged only after this time, because a single fetch of blocks can dominate a shorter one. */
-    private static final Duration LEAST_MEASURED = Duration.ofMillis(500);
-
-    private static final Duration LONGEST_MEASURED = Duration.ofSeconds(1);
-
     enum Verdict {
         UNCHANGED,
         PROGRESSES,
@@ -34,11 +29,11 @@ final class Takeover {
     /** The report from which the speed is measured. It moves on, so that a fast beginning does not hide a slow rest. */
     private Optional<Report> first = Optional.empty();
 
-    private Instant began = Instant.MIN;
     private Lsn last = Lsn.ZERO;
 
     /**
      * @param reason   why the writer was lost
+     * @param stall    the time over which the speed is measured; a single fetch of blocks can dominate a shorter one
      * @param recovery the estimated time of an ordinary start; zero if it is not known
      */
     Takeover(String reason, Duration stall, Duration recovery) {
@@ -64,28 +59,21 @@ final class Takeover {
     }
 
     Verdict onReplayed(Lsn replayed, Instant now) {
-        if (end.isEmpty() || !replayed.isAfter(last)) {
+        if (end.isEmpty()) {
             return Verdict.UNCHANGED;
         }
-        last = replayed;
-        if (first.isEmpty()) {
-            // A frozen standby still reports its position, so the first report is no progress.
-            first = Optional.of(new Report(replayed, now));
-            began = now;
-            return Verdict.UNCHANGED;
+        // A frozen standby still reports its position, so the first report is no progress.
+        Verdict verdict = first.isPresent() && replayed.isAfter(last) ? Verdict.PROGRESSES : Verdict.UNCHANGED;
+        last = Lsn.max(last, replayed);
+        Report from = first.orElse(new Report(last, now));
+        Duration elapsed = Duration.between(from.at(), now);
+        if (elapsed.compareTo(stall) < 0 || !last.isAfter(from.replayed())) {
+            first = Optional.of(from);
+            return verdict;
         }
-        Duration elapsed = Duration.between(first.get().at(), now);
-        double restMillis = (double) elapsed.toMillis()
-                * end.get().minus(replayed)
-                / replayed.minus(first.get().replayed());
+        first = Optional.of(new Report(last, now));
+        double restMillis = (double) elapsed.toMillis() * end.get().minus(last) / last.minus(from.replayed());
         // The estimate of an ordinary start can be too high, so only half of it counts.
-        long allowedMillis = recovery.toMillis() / 2
-                + Math.max(0, stall.minus(Duration.between(began, now)).toMillis());
-        if (elapsed.compareTo(LONGEST_MEASURED) >= 0) {
-            first = Optional.of(new Report(replayed, now));
-        }
-        return elapsed.compareTo(LEAST_MEASURED) >= 0 && restMillis > allowedMillis
-                ? Verdict.TOO_SLOW
-                : Verdict.PROGRESSES;
+        return restMillis > recovery.toMillis() / 2.0 ? Verdict.TOO_SLOW : verdict;
     }
 }

@@ -14,7 +14,6 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,7 +22,6 @@ import java.util.Set;
 final class BusyFailover {
 
     private static final TpcbClients.Load LOAD = new TpcbClients.Load(4, Duration.ZERO);
-    private static final Duration LONGEST_AFTERWARDS = Duration.ofSeconds(10);
 
     private interface Fault {
         void strike() throws IOException, SQLException;
@@ -193,12 +191,12 @@ final class BusyFailover {
         }
         Outcome outcome;
         try (TpcbClients clients = TpcbClients.start(login, LOAD, Ledger.scattered(accounts))) {
-            double before = rate(clients, lead);
+            double before = clients.rate(lead);
             clients.takeLongestPause();
             fault.strike();
             clients.awaitCommits();
             Duration pause = clients.takeLongestPause();
-            outcome = new Outcome(pause, rate(clients, Collections.min(List.of(lead, LONGEST_AFTERWARDS))) / before);
+            outcome = new Outcome(pause, clients.rateAfterFault(lead) / before);
             expected += clients.commits();
         }
         try (Connection connection = login.connect()) {
@@ -206,15 +204,6 @@ final class BusyFailover {
             Ledger.requireBalance(connection, accounts);
         }
         return outcome;
-    }
-
-    /** Lets the clients work for this time, and until each has committed once more. */
-    private static double rate(TpcbClients clients, Duration time) throws InterruptedException {
-        long begin = System.nanoTime();
-        long commits = clients.commits();
-        Thread.sleep(time);
-        clients.awaitCommits();
-        return (clients.commits() - commits) * 1e9 / (System.nanoTime() - begin);
     }
 
     private static void print(String row, List<Outcome> outcomes) {

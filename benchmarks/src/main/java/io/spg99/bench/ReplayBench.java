@@ -81,6 +81,9 @@ final class ReplayBench extends Benchmark {
             description = "Use a bucket whose requests wait so many milliseconds, and not a directory. Needs minio.")
     private @Nullable Integer delayMillis;
 
+    @Option(names = "--standby", description = "Give the database the setting standby.")
+    private boolean standby;
+
     @Option(names = "--no-stock", description = "Leave out the stock server.")
     private boolean noStock;
 
@@ -135,7 +138,8 @@ final class ReplayBench extends Benchmark {
                 scale(loadSize),
                 Duration.ofSeconds(seconds),
                 snapshots,
-                new TpcbClients.Load(clients, Duration.ofMillis(thinkMillis)));
+                new TpcbClients.Load(clients, Duration.ofMillis(thinkMillis)),
+                standby);
         try (LocalPostgres stock = noStock ? null : LocalPostgres.create(directory.resolve("stock"))) {
             ReplayWork work = new ReplayWork(dev, objects, Optional.ofNullable(stock), directory.resolve("copy"), plan);
             work.start(profile);

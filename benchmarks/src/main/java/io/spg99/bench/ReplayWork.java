@@ -5,6 +5,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.PostgresProcesses;
+import io.spg99.tests.process.Standbys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -41,7 +42,14 @@ final class ReplayWork {
      * @param snapshots the least number that a load measures
      * @param clients   those of TPC-B
      */
-    record Plan(Set<Part> parts, int scale, int loadScale, Duration duration, int snapshots, TpcbClients.Load clients) {
+    record Plan(
+            Set<Part> parts,
+            int scale,
+            int loadScale,
+            Duration duration,
+            int snapshots,
+            TpcbClients.Load clients,
+            boolean standby) {
 
         boolean has(Part... any) {
             return Stream.of(any).anyMatch(parts::contains);
@@ -79,7 +87,7 @@ final class ReplayWork {
     }
 
     void start(String profile) throws Exception {
-        database.change("{\"size\": \"%s\", \"autoscale\": false}".formatted(profile));
+        database.change("{\"size\": \"%s\", \"autoscale\": false, \"standby\": %s}".formatted(profile, plan.standby()));
         dev.api().stop(dev.get("tenant"), dev.get("database"));
         if (stock.isPresent()) {
             stock.get().server().set("shared_buffers", HeavyWork.sharedBuffers(database));
@@ -123,8 +131,7 @@ final class ReplayWork {
                 branch(OURS, database, client, before);
             }
             if (plan.has(Part.CRASH)) {
-                letClientRun();
-                crash(CRASH);
+                crashUnderLoad(client);
             }
         }
         requireCommits(database, before + client.commits());
@@ -278,6 +285,18 @@ final class ReplayWork {
         if (side.equals(OURS)) {
             printLag(lag);
         }
+    }
+
+    private void crashUnderLoad(TpcbClients client) throws Exception {
+        if (plan.standby()) {
+            new Standbys(dev.api(), dev.get("tenant"), dev.get("database"), Parent.LIMIT).awaitFollowing();
+        }
+        Duration lead = plan.duration().dividedBy(4);
+        double before = client.rate(lead);
+        crash(CRASH);
+        System.out.printf(
+                "  the client then had %.2f of its %.1f commits a second%n",
+                client.rateAfterFault(lead) / before, before);
     }
 
     private void crash(String row) throws Exception {

@@ -21,6 +21,7 @@ final class TpcbClients implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+    private static final Duration AFTER_FAULT = Duration.ofSeconds(10);
 
     /** @param thinkTime how long a client waits after each commit */
     record Load(int count, Duration thinkTime) {}
@@ -124,6 +125,20 @@ final class TpcbClients implements AutoCloseable {
             }
             LockSupport.parkNanos(LOOK_AGAIN.toNanos());
         }
+    }
+
+    /** Returns the commits a second during this time, and until each client has committed once more. */
+    double rate(Duration time) throws InterruptedException {
+        long begin = System.nanoTime();
+        long before = commits();
+        Thread.sleep(time);
+        awaitCommits();
+        return (commits() - before) * 1e9 / (System.nanoTime() - begin);
+    }
+
+    /** Returns the rate of the next ten seconds, or of {@code lead} if that is shorter. */
+    double rateAfterFault(Duration lead) throws InterruptedException {
+        return rate(lead.compareTo(AFTER_FAULT) < 0 ? lead : AFTER_FAULT);
     }
 
     /** Returns the longest time in which no client committed, since the previous call. */

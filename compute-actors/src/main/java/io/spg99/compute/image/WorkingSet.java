@@ -1,8 +1,5 @@
 package io.spg99.compute.image;
 
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.util.Map;
 import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.ReadThrough;
@@ -10,12 +7,15 @@ import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,8 +76,8 @@ final class WorkingSet {
 
     /** If not all blocks fit, those of the largest tables are left out. Indexes and small tables are read more often. */
     static List<BlockRange> smallFilesFirst(List<BlockRange> ranges) {
-        Map<RelationFile, Long> blocks =
-                ranges.stream().collect(Collectors.groupingBy(BlockRange::file, Collectors.summingLong(BlockRange::count)));
+        Map<RelationFile, Long> blocks = ranges.stream()
+                .collect(Collectors.groupingBy(BlockRange::file, Collectors.summingLong(BlockRange::count)));
         return ranges.stream()
                 .sorted(Comparator.comparing(range -> blocks.getOrDefault(range.file(), 0L)))
                 .toList();

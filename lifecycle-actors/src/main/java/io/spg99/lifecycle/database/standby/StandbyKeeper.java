@@ -367,7 +367,8 @@ public final class StandbyKeeper {
         if (standby.lackOfRoom().isPresent()) {
             if (actor.services()
                     .relocation()
-                    .hasFreeNodeForStandby(actor.id(), generation, database.made().image(), profile(database))) {
+                    .hasFreeNodeForStandby(
+                            actor.id(), generation, database.made().image(), profile(database))) {
                 fail(standby.lackOfRoom().get());
             }
         } else if (standby.followedChecks() > (avoidsBestNode ? CHECKS_BEFORE_RETURN : 0)

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database.writer;
 
-import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
@@ -13,6 +12,7 @@ import io.spg99.lifecycle.database.InternalMessage.FrozenForSleep;
 import io.spg99.lifecycle.database.InternalMessage.Idle;
 import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;

@@ -127,6 +127,8 @@ final class BusyFailover {
     void losses(boolean hasStandby, Set<MachineLoss> losses) throws Exception {
         setStandby(hasStandby);
         String kind = hasStandby ? "with a standby, " : "without a standby, ";
+        // The standby moves when a lost machine has returned.
+        Runnable ready = hasStandby ? standbys()::awaitFollowing : () -> {};
         List<Outcome> crashes = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             int machine = awaitWriter(hasStandby);
@@ -134,6 +136,7 @@ final class BusyFailover {
             long postmaster = PostgresProcesses.postmaster(cluster.data(machine), id);
             crashes.add(measure(
                     this::connect,
+                    ready,
                     () -> ProcessHandle.of(postmaster).orElseThrow().destroyForcibly()));
         }
         print(kind + "PostgreSQL crashes", crashes);
@@ -141,7 +144,7 @@ final class BusyFailover {
             List<Outcome> outcomes = new ArrayList<>();
             for (int round = 0; round < rounds; round++) {
                 int machine = awaitWriter(hasStandby);
-                outcomes.add(measure(this::connect, () -> loss.strike(cluster.machines(), machine)));
+                outcomes.add(measure(this::connect, ready, () -> loss.strike(cluster.machines(), machine)));
                 loss.end(cluster, machine);
                 cluster.awaitAllReady();
             }
@@ -175,7 +178,7 @@ final class BusyFailover {
             for (int round = 0; round < rounds; round++) {
                 pair.start();
                 String url = pair.jdbcUrl();
-                outcomes.add(measure(() -> DriverManager.getConnection(url, "local", ""), pair::failOver));
+                outcomes.add(measure(() -> DriverManager.getConnection(url, "local", ""), () -> {}, pair::failOver));
                 pair.stop();
             }
         }
@@ -183,7 +186,8 @@ final class BusyFailover {
         print("stock, promoted by hand", outcomes);
     }
 
-    private Outcome measure(TpcbClients.Login login, Fault fault)
+    /** @param ready returns when the fault may come */
+    private Outcome measure(TpcbClients.Login login, Runnable ready, Fault fault)
             throws IOException, SQLException, InterruptedException {
         long expected;
         try (Connection connection = login.connect()) {
@@ -192,6 +196,7 @@ final class BusyFailover {
         Outcome outcome;
         try (TpcbClients clients = TpcbClients.start(login, LOAD, Ledger.scattered(accounts))) {
             double before = clients.rate(lead);
+            ready.run();
             clients.takeLongestPause();
             fault.strike();
             clients.awaitCommits();

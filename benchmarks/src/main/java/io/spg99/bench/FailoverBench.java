@@ -34,6 +34,7 @@ final class FailoverBench extends Benchmark {
     private static final String TENANT = "bench";
     private static final String DATABASE = "app";
     private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final int MUCH_DATA_MEGABYTES = 100;
 
     @Option(
             names = "--rows",
@@ -106,17 +107,29 @@ final class FailoverBench extends Benchmark {
             throw new IllegalStateException("needs root, for network namespaces");
         }
         System.out.println("starting eight nodes and PostgreSQL with a standby in " + directory);
-        try (MachineCluster cluster = MachineCluster.start(directory.resolve("cluster"), String.join("\n", settings))) {
+        try (MachineCluster cluster = startCluster(directory.resolve("cluster"))) {
             JsonNode tenant = Fleet.created(cluster.api(1).post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}"));
             if (rows.contains(Row.IDLE)) {
                 measureIdle(cluster, tenant, directory);
             }
-            if (rows.contains(Row.BUSY) || rows.contains(Row.WAKE)) {
+            if (fillsTables()) {
                 for (String size : sizes) {
                     measureSize(cluster, tenant, PgBenchTables.megabytes(spec, size), directory);
                 }
             }
         }
+    }
+
+    private boolean fillsTables() {
+        return rows.contains(Row.BUSY) || rows.contains(Row.WAKE);
+    }
+
+    private MachineCluster startCluster(Path directory) throws IOException {
+        String lines = String.join("\n", settings);
+        return fillsTables()
+                        && sizes.stream().anyMatch(size -> PgBenchTables.megabytes(spec, size) >= MUCH_DATA_MEGABYTES)
+                ? MachineCluster.startForMuchData(directory, lines)
+                : MachineCluster.start(directory, lines);
     }
 
     private void measureSize(MachineCluster cluster, JsonNode tenant, int megabytes, Path directory) throws Exception {

@@ -18,10 +18,14 @@ public final class ClusterNodeProcess implements AutoCloseable {
      * Several nodes share the processors and live for minutes, so the second compiler would cost more than it gives.
      * With the launcher's low priority, the first compiler would get almost no time while all nodes start.
      */
-    private static final List<String> OPTIONS =
+    static final List<String> FOR_LITTLE_DATA =
             List.of("-Xmx320m", "-XX:TieredStopAtLevel=1", "-XX:CompilerThreadPriority=-15");
 
+    /** Only the second compiler uses the CPU's instructions for AES-GCM. Without it, TLS takes most of the time. */
+    static final List<String> FOR_MUCH_DATA = List.of("-XX:CompilerThreadPriority=-1");
+
     private final List<String> wrapper;
+    private final List<String> options;
     private final Path config;
     private final URI ready;
 
@@ -30,10 +34,12 @@ public final class ClusterNodeProcess implements AutoCloseable {
 
     private Process process;
 
-    private ClusterNodeProcess(List<String> wrapper, Path config, URI ready, Optional<String> classPath)
+    private ClusterNodeProcess(
+            List<String> wrapper, List<String> options, Path config, URI ready, Optional<String> classPath)
             throws IOException {
         this.classPath = classPath;
         this.wrapper = wrapper;
+        this.options = options;
         this.config = config;
         this.ready = ready;
         this.process = begin();
@@ -44,21 +50,26 @@ public final class ClusterNodeProcess implements AutoCloseable {
      * @param host    of its status port
      */
     public static ClusterNodeProcess start(List<String> wrapper, Path config, String host) throws IOException {
-        return start(wrapper, config, host, Optional.empty());
+        return start(wrapper, FOR_LITTLE_DATA, config, host, Optional.empty());
     }
 
-    /** @param otherBuild a class path, or empty for this JVM's */
-    static ClusterNodeProcess start(List<String> wrapper, Path config, String host, Optional<String> otherBuild)
+    /**
+     * @param options    those of the JVM
+     * @param otherBuild a class path, or empty for this JVM's
+     */
+    static ClusterNodeProcess start(
+            List<String> wrapper, List<String> options, Path config, String host, Optional<String> otherBuild)
             throws IOException {
-        return new ClusterNodeProcess(wrapper, config, URI.create("http://" + host + ":8558/ready"), otherBuild);
+        return new ClusterNodeProcess(
+                wrapper, options, config, URI.create("http://" + host + ":8558/ready"), otherBuild);
     }
 
     /** Another build gets no class archive, because making one beside a running cluster takes longer than it saves. */
     private Process begin() throws IOException {
         List<String> arguments = List.of("node", "--config", config.toString());
         Process begun = classPath.isPresent()
-                ? JavaProcess.start(wrapper, classPath.get(), OPTIONS, arguments)
-                : JavaProcess.start(wrapper, Map.of(), OPTIONS, arguments);
+                ? JavaProcess.start(wrapper, classPath.get(), options, arguments)
+                : JavaProcess.start(wrapper, Map.of(), options, arguments);
         // What it says goes nowhere, but must go.
         ProcessOutput.of(begun);
         return begun;

@@ -104,7 +104,8 @@ public final class LoopbackCluster implements AutoCloseable {
                 Files.createSymbolicLink(data(node).resolve("objects"), data(1).resolve("objects"));
             }
         }
-        nodes.add(ClusterNodeProcess.start(List.of(), config, address(node), otherBuild));
+        nodes.add(ClusterNodeProcess.start(
+                List.of(), ClusterNodeProcess.FOR_LITTLE_DATA, config, address(node), otherBuild));
     }
 
     /** The nodes share one machine, so none is removed for being late. That changes no interval. */

@@ -66,6 +66,7 @@ public final class MachineCluster implements AutoCloseable {
     private final Path root;
     private final String settings;
     private final int disk;
+    private final List<String> jvmOptions;
     private final Machines machines;
     private final SortedMap<Integer, ClusterNodeProcess> nodes = new TreeMap<>();
     private Optional<S3Server> storage = Optional.empty();
@@ -73,10 +74,11 @@ public final class MachineCluster implements AutoCloseable {
     /** The last machine that was ever in use. */
     private int last = STORAGE;
 
-    private MachineCluster(Path root, String settings, int disk, Machines machines) {
+    private MachineCluster(Path root, String settings, int disk, List<String> jvmOptions, Machines machines) {
         this.root = root;
         this.settings = settings;
         this.disk = disk;
+        this.jvmOptions = jvmOptions;
         this.machines = machines;
     }
 
@@ -92,7 +94,18 @@ public final class MachineCluster implements AutoCloseable {
 
     /** @param disk megabytes that PostgreSQL servers have on each control node, in memory; 0 for as much as there is on the real one */
     public static MachineCluster start(Path root, String settings, int disk) throws IOException {
-        MachineCluster cluster = new MachineCluster(root, settings, disk, Machines.open(STORAGE + CONTROLS));
+        return start(root, settings, disk, ClusterNodeProcess.FOR_LITTLE_DATA);
+    }
+
+    /** These nodes have the usual heap and both compilers, so they start more slowly. */
+    public static MachineCluster startForMuchData(Path root, String settings) throws IOException {
+        return start(root, settings, 0, ClusterNodeProcess.FOR_MUCH_DATA);
+    }
+
+    private static MachineCluster start(Path root, String settings, int disk, List<String> jvmOptions)
+            throws IOException {
+        MachineCluster cluster =
+                new MachineCluster(root, settings, disk, jvmOptions, Machines.open(STORAGE + CONTROLS));
         try {
             cluster.storage = S3Server.start(cluster.machines, STORAGE, root.resolve("s3"));
             cluster.install(1, 1);
@@ -215,7 +228,10 @@ public final class MachineCluster implements AutoCloseable {
             Path postgres = Files.createDirectories(postgresDirectory(machine));
             wrapper.addAll(List.of("unshare", "--mount", "sh", "-c", OWN_DISK, "sh", postgres.toString(), disk + "m"));
         }
-        nodes.put(machine, ClusterNodeProcess.start(wrapper, config(machine), machines.address(machine)));
+        nodes.put(
+                machine,
+                ClusterNodeProcess.start(
+                        wrapper, jvmOptions, config(machine), machines.address(machine), Optional.empty()));
     }
 
     /** A control node's, as its own processes see it. */

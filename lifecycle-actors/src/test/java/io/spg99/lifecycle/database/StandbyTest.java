@@ -311,7 +311,7 @@ class StandbyTest {
     void givenABetterNode_orADrainedOne_thenTheStandbyIsReplaced() {
         follows();
         world.hasBetterNodeForStandby.set(true);
-        reportsFor(10, END);
+        reportsFor(20, END);
         expectKilled();
         starts(4);
 
@@ -321,6 +321,19 @@ class StandbyTest {
         node.expectMessage(new Database.Movable(world.id, 4));
         expectKilled();
         starts(5);
+    }
+
+    @Test
+    void givenANodeThatIsBetterOnlyForAMoment_thenTheStandbyStays() {
+        follows();
+
+        for (boolean isBetter : List.of(true, false, true)) {
+            world.hasBetterNodeForStandby.set(isBetter);
+            reportsFor(10, END);
+        }
+
+        world.generation.expectNoMessage(Duration.ZERO);
+        assertEquals("following", state());
     }
 
     @Test

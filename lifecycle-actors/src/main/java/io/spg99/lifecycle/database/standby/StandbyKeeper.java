@@ -96,6 +96,9 @@ public final class StandbyKeeper {
     private String lastFailure = "";
     private boolean avoidsBestNode;
 
+    /** Whether the last round of checks has found a better node for the running standby. */
+    private boolean hasBetterNode;
+
     private long checks;
     private Instant meteredAt = Instant.MIN;
     private Instant sharedAt = Instant.MIN;
@@ -253,6 +256,7 @@ public final class StandbyKeeper {
     private void spawn(Existing database, int generation, QuorumEvent.Advanced wal) {
         running = Optional.of(new StandbyProgress(generation, wal.end()));
         avoidsBestNode = failures >= LASTING_FAILURES;
+        hasBetterNode = false;
         checks = 0;
         meteredAt = actor.now();
         shareWorkingSet();
@@ -371,11 +375,16 @@ public final class StandbyKeeper {
                             actor.id(), generation, database.made().image(), profile(database))) {
                 fail(standby.lackOfRoom().get());
             }
-        } else if (standby.followedChecks() > (avoidsBestNode ? CHECKS_BEFORE_RETURN : 0)
+            return;
+        }
+        boolean hadBetterNode = hasBetterNode;
+        hasBetterNode = standby.followedChecks() > (avoidsBestNode ? CHECKS_BEFORE_RETURN : 0)
                 && actor.services()
                         .relocation()
                         .hasBetterNodeForStandby(
-                                actor.id(), generation, writer, database.made().image(), profile(database))) {
+                                actor.id(), generation, writer, database.made().image(), profile(database));
+        // A node that has just joined counts as usable until its first report, and the next standby could not use it.
+        if (hadBetterNode && hasBetterNode) {
             failures = 0;
             replace("another node is further from the writer");
         }

@@ -194,6 +194,8 @@ class ClientIT {
         listed.remove("mcp");
         // This needs several databases. EachIT runs it.
         listed.remove("each");
+        // This needs an operation that is running. MajorUpgradeIT runs it.
+        listed.remove("operations cancel");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

@@ -346,7 +346,9 @@ class MajorUpgradeIT {
                                 .findValuesAsText("id"),
                         ids -> !ids.isEmpty())
                 .getFirst();
-        cancel(id);
+        Cli.Outcome cancelled =
+                new Cli(dev).run("operations", "cancel", id, "-o", "json").good();
+        assertTrue(cancelled.out().matches("(?s).*\"state\": ?\"cancelled\".*"), cancelled::toString);
         Programs.run(List.of("sh", "-c", "kill -CONT " + server + " || true"), Map.of(), "", Limits.HANG);
         assertOpen(ledger);
         assertEquals(409, restore.get().status());

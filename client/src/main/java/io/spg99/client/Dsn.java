@@ -276,9 +276,8 @@ record Dsn(
                 + "\n";
     }
 
-    /** Returns the owner's login for an import or an export. It verifies the Gateway if the CA is on this machine. */
-    Endpoint endpoint() {
-        Endpoint endpoint = new Endpoint(Map.of(
+    Endpoint unverifiedEndpoint() {
+        return new Endpoint(Map.of(
                 "host",
                 host.replaceAll("[\\[\\]]", ""),
                 "port",
@@ -291,6 +290,11 @@ record Dsn(
                 password,
                 "sslmode",
                 "require"));
+    }
+
+    /** Returns the owner's login for an import or an export. It verifies the Gateway if the CA is on this machine. */
+    Endpoint endpoint() {
+        Endpoint endpoint = unverifiedEndpoint();
         if (ca.isEmpty()) {
             return endpoint;
         }

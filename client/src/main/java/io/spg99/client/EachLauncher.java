@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /** Runs the user's programs for {@code spg99 each}: it gives them the variables of one database, and a log. */
@@ -32,9 +31,6 @@ final class EachLauncher {
 
     /** The last two would override the host. */
     private static final Set<String> NEVER_INHERITED = Set.of("SPG99_TOKEN", REHEARSAL_OF, "PGSERVICE", "PGHOSTADDR");
-
-    /** As the value of {@code PGSSLROOTCERT}, it means the authorities that the machine trusts, and names no file. */
-    private static final String SYSTEM_ROOTS = "system";
 
     /** A log can quote customers' rows. */
     private static final FileAttribute<?> PRIVATE =
@@ -129,7 +125,7 @@ final class EachLauncher {
     private Map<String, String> variables(DatabaseName name, Dsn dsn) {
         Map<String, String> environment = new HashMap<>();
         dsn.variables().map(pair -> pair.split("=", 2)).forEach(pair -> environment.put(pair[0], pair[1]));
-        verifyingMode().ifPresent(mode -> environment.put("PGSSLMODE", mode));
+        EachVerification.of(call.caller()).ifPresent(wanted -> environment.put("PGSSLMODE", wanted.mode()));
         String url = verifying(dsn.uri(), "");
         urlVariables.forEach(variable -> environment.put(variable, url));
         environment.put(
@@ -138,39 +134,10 @@ final class EachLauncher {
         return environment;
     }
 
-    /** Returns the caller's sslmode if that verifies the Gateway. With the machine's authorities, libpq allows only one. */
-    private Optional<String> verifyingMode() {
-        return call.caller()
-                .variable("PGSSLMODE")
-                .filter(mode -> mode.startsWith("verify-"))
-                .or(() -> rootCertificate().filter(SYSTEM_ROOTS::equals).map(roots -> "verify-full"));
-    }
-
-    private Optional<String> rootCertificate() {
-        return call.caller().variable("PGSSLROOTCERT");
-    }
-
-    /**
-     * Puts the caller's verification into a URL, because the URL overrides libpq's variables, and PgJDBC reads none.
-     *
-     * @param forSystemRoots the parameters that make the URL's driver trust the machine's authorities
-     */
     private String verifying(String url, String forSystemRoots) {
-        Optional<String> mode = verifyingMode();
-        if (mode.isEmpty()) {
-            return url;
-        }
-        String roots = rootCertificate()
-                .map(file -> file.equals(SYSTEM_ROOTS) ? forSystemRoots : "&sslrootcert=" + inUrl(file))
-                .orElse("");
-        String parameters = "sslmode=" + Api.encode(mode.get()) + roots;
-        return url.replaceFirst("(?<=[?&])sslmode=[^&]*", Matcher.quoteReplacement(parameters));
-    }
-
-    /** The path is absolute, because a program may change its directory. */
-    private String inUrl(String file) {
-        Path path = call.caller().directory().resolve(file).toAbsolutePath();
-        return Api.encode(path.toString()).replace("%2F", "/");
+        return EachVerification.of(call.caller())
+                .map(wanted -> wanted.inUrl(url, forSystemRoots))
+                .orElse(url);
     }
 
     /** Adds the caller's variables. A tool that got a fixed login would change the same database in every run. */

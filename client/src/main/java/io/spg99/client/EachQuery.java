@@ -3,6 +3,7 @@ package io.spg99.client;
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
 import io.spg99.client.each.ReadOnlyQuery;
+import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.settings.Plural;
@@ -77,7 +78,7 @@ final class EachQuery {
 
     /** A short result is read before the wait, so that its session holds no locks meanwhile. */
     private EachResult query(Selected database, DatabaseName name) {
-        try (ReadOnlyQuery query = ReadOnlyQuery.run(access.dsn(name).endpoint(), call.required("--sql"))) {
+        try (ReadOnlyQuery query = ReadOnlyQuery.run(endpoint(access.dsn(name)), call.required("--sql"))) {
             List<List<Optional<String>>> batch = query.next();
             awaitTurn(database);
             do {
@@ -92,6 +93,12 @@ final class EachQuery {
         } catch (TransferFailure e) {
             return EachResult.failed(database, String.valueOf(e.getMessage()));
         }
+    }
+
+    private Endpoint endpoint(Dsn dsn) {
+        return EachVerification.of(call.caller())
+                .map(wanted -> wanted.endpoint(dsn))
+                .orElseGet(dsn::endpoint);
     }
 
     /** The wait ends, because the stage begins the databases in this order, and each one passes its turn on. */

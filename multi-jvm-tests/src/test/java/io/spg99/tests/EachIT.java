@@ -74,6 +74,19 @@ class EachIT {
     }
 
     @Test
+    void aQueryVerifiesTheGatewayAsTheCallersVariablesSay() throws Exception {
+        String[] words = {"each", shop.name() + "/app", "--sql", "SELECT 1"};
+        String authority = dev.data().resolve("pki/ca.crt").toString();
+
+        cli.run(Map.of("PGSSLMODE", "verify-full", "PGSSLROOTCERT", authority), words)
+                .good();
+        Outcome refused = cli.run(Map.of("PGSSLROOTCERT", "system"), words);
+
+        assertEquals(1, refused.exitCode(), refused::toString);
+        assertTrue(refused.err().contains("cannot connect"), refused.err());
+    }
+
+    @Test
     void aDatabaseThatOnlyTheCommandHasWokenSleepsEarly_butNotOneWithACustomer(@TempDir Path files) throws Exception {
         shop.put("unused", "{}");
         String script = "cd '%s'; touch began; until [ -e connected ]; do sleep 0.05; done".formatted(files);

@@ -21,6 +21,7 @@ public final class Charge {
     final Instant since;
     private final CompletableFuture<Void> admission = new CompletableFuture<>();
 
+    private Optional<String> database = Optional.empty();
     private int samples;
     private long ownBytes;
     private boolean ending;
@@ -48,6 +49,15 @@ public final class Charge {
     /** Completes when the server may start. Its dependents run with the ledger's lock held, and must not block. */
     public CompletableFuture<Void> admission() {
         return admission;
+    }
+
+    /** A standby that waits for memory does not stop the writer of its own database. */
+    public void belongsTo(String databaseId) {
+        ledger.change(() -> database = Optional.of(databaseId));
+    }
+
+    Optional<String> database() {
+        return database;
     }
 
     /** @param bytes what the server's processes use beside {@code shared_buffers} */

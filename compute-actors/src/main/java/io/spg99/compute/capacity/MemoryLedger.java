@@ -74,7 +74,17 @@ public final class MemoryLedger {
      * @param since when the server was first wanted
      */
     public Charge request(Need need, Urgency urgency, Instant since) {
-        Charge charge = new Charge(this, need, urgency, since);
+        return enqueue(new Charge(this, need, urgency, since));
+    }
+
+    /** Like {@link #request}, for a database's standby. */
+    public Charge requestStandby(String databaseId, Need need, Instant since) {
+        Charge charge = new Charge(this, need, Urgency.STANDBY, since);
+        charge.belongsTo(databaseId);
+        return enqueue(charge);
+    }
+
+    private Charge enqueue(Charge charge) {
         change(() -> {
             waiting.add(charge);
             waiting.sort(ORDER);
@@ -172,8 +182,10 @@ public final class MemoryLedger {
         releaseKept(now);
         long outgrown = expected(charge -> !charge.isLeaving(now)) - Room.limitOf(settings.size());
         Lack lack = waiting.isEmpty() ? new Lack(0, 0) : admitWaiting(now);
-        long freed = stopIdle(Math.max(outgrown, lack.ofAll()), now);
-        freed += endStandbys(Math.max(outgrown, lack.withoutStandbys()) - freed, now);
+        long urgent = Math.max(outgrown, lack.withoutStandbys());
+        long freed = stopIdle(urgent, charge -> charge.isIdle(settings, now), now);
+        freed += endStandbys(urgent - freed, now);
+        stopIdle(lack.ofAll() - freed, charge -> canSleepForStandby(charge, now), now);
         if (outgrown > freed) {
             moveOne(now);
         } else {
@@ -190,6 +202,7 @@ public final class MemoryLedger {
                 admitted.stream().mapToLong(charge -> charge.bytes(settings)).sum();
         long staying = expected(charge -> !charge.isLeaving(now));
         long idle = expected(charge -> charge.isIdle(settings, now));
+        long idleForStandbys = expected(charge -> canSleepForStandby(charge, now));
         long standbys = expected(charge -> charge.canGiveWay(now));
         long lacking = 0;
         long lackingWithoutStandbys = 0;
@@ -197,7 +210,7 @@ public final class MemoryLedger {
         for (Charge next : List.copyOf(waiting)) {
             long most = ceiling(next.urgency) - next.bytes(settings);
             boolean isStandby = next.urgency == Urgency.STANDBY;
-            if (staying - idle - (isStandby ? 0 : standbys) > most) {
+            if (staying - (isStandby ? idleForStandbys : idle + standbys) > most) {
                 continue;
             }
             blocked |= used > most;
@@ -213,6 +226,14 @@ public final class MemoryLedger {
             staying += next.expected(settings);
         }
         return new Lack(lacking, lackingWithoutStandbys);
+    }
+
+    /** A standby would end together with its own writer. */
+    private boolean canSleepForStandby(Charge charge, Instant now) {
+        return charge.isIdle(settings, now)
+                && waiting.stream()
+                        .noneMatch(other -> other.urgency == Urgency.STANDBY
+                                && other.database().equals(charge.database()));
     }
 
     private long ceiling(Urgency urgency) {
@@ -231,12 +252,10 @@ public final class MemoryLedger {
     }
 
     /** Returns the bytes that the databases have which were asked to stop. */
-    private long stopIdle(long wanted, Instant now) {
+    private long stopIdle(long wanted, Predicate<Charge> canSleep, Instant now) {
         long freed = 0;
         while (freed < wanted) {
-            Optional<Charge> longest = admitted.stream()
-                    .filter(charge -> charge.isIdle(settings, now))
-                    .min(Comparator.comparing(Charge::idleSince));
+            Optional<Charge> longest = admitted.stream().filter(canSleep).min(Comparator.comparing(Charge::idleSince));
             if (longest.isEmpty()) {
                 break;
             }

@@ -29,11 +29,15 @@ final class ServerMemory implements Relief {
         this.urgency = urgency;
         GenerationSpec spec = context.spec();
         MemoryLedger ledger = context.node().memory();
-        this.charge = spec.prepareOnly()
-                ? ledger.request(spec.profile().need(), urgency, since)
-                : ledger.requestWriter(spec.databaseId(), spec.profile().need(), urgency, since);
+        Need need = spec.profile().need();
         if (spec.standby()) {
+            this.charge = ledger.requestStandby(spec.databaseId(), need, since);
             charge.givesWay(Optional.of(() -> context.self().tell(InternalCommand.MemoryWanted.INSTANCE)));
+        } else {
+            this.charge = spec.prepareOnly()
+                    ? ledger.request(need, urgency, since)
+                    : ledger.requestWriter(spec.databaseId(), need, urgency, since);
+            charge.belongsTo(spec.databaseId());
         }
     }
 

@@ -43,6 +43,7 @@ class MemoryLedgerTest {
 
     private Charge writer(String name, long mebibytes) {
         Charge charge = wake(L1);
+        charge.belongsTo(name);
         assertTrue(runs(charge), name);
         charge.serves(new Relief() {
             @Override
@@ -204,7 +205,7 @@ class MemoryLedgerTest {
 
     private Charge standby(String name, long mebibytes) {
         now = now.plusMillis(1);
-        Charge charge = ledger.request(L1, Urgency.STANDBY, now);
+        Charge charge = ledger.requestStandby(name, L1, now);
         charge.givesWay(Optional.of(() -> asked.add("end " + name)));
         use(charge, mebibytes);
         return charge;
@@ -225,6 +226,19 @@ class MemoryLedgerTest {
         newer.release();
 
         assertTrue(runs(wake));
+    }
+
+    @Test
+    void aStandbyGetsTheMemoryOfOtherIdleDatabases_butNeverStopsItsOwn() {
+        Charge other = writer("other", 400);
+        Charge own = writer("own", 450);
+        own.lastUsed(Optional.of(now.minus(IDLE).minus(IDLE)));
+
+        standby("own", 100);
+        assertEquals(List.of(), asked);
+        other.lastUsed(Optional.of(now.minus(IDLE)));
+
+        assertEquals(List.of("sleep other"), asked);
     }
 
     @Test

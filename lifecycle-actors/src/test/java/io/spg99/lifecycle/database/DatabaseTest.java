@@ -620,6 +620,27 @@ class DatabaseTest {
     }
 
     @Test
+    void givenAnEarlyCrashAndThenACleanStop_thenTheNextWakeHasNoBackOff() {
+        world.create();
+        world.wake(2);
+        world.ended(2, "crash");
+        world.expectRelease(2);
+        world.expectActivityQuestion().tell(world.activity(1, 1, 0));
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        world.boot(3);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(3, "stopped");
+        world.expectRelease(3);
+        world.expectState("stopped");
+
+        // The test's clock stands still, so a back-off would never end.
+        world.wake(4);
+    }
+
+    @Test
     void givenReady_whenTheGenerationsActorDies_thenItCountsAsLost() {
         world.create();
         world.wake(2);

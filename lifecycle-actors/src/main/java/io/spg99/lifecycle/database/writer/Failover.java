@@ -35,6 +35,8 @@ public final class Failover {
     /** The number of writers in a row that were lost soon after they became ready. */
     private int shortLivedWriters;
 
+    private int lastLostGeneration;
+
     public Failover(
             DatabaseContext actor,
             Computes computes,
@@ -111,6 +113,7 @@ public final class Failover {
         return Step.go(
                 "writer lost: " + reason,
                 state -> {
+                    lastLostGeneration = state.generation();
                     pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity));
                     pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
                     stopping.onStopped();
@@ -118,8 +121,11 @@ public final class Failover {
                 stopping.generationEnded(database, false, reason));
     }
 
-    /** Returns how long the next wake must wait, if the last lost writer was short-lived. */
-    Optional<Duration> backOff() {
+    /** Returns how long the next wake must wait, if the last writer was lost soon after its start. */
+    Optional<Duration> backOff(Existing database) {
+        if (database.generation() != lastLostGeneration) {
+            shortLivedWriters = 0;
+        }
         return shortLivedWriters > 0 ? Optional.of(actor.timings().backOff(shortLivedWriters)) : Optional.empty();
     }
 }

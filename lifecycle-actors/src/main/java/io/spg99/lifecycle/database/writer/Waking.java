@@ -97,7 +97,7 @@ public record Waking(
         if (actor.timers().isActive(Timer.RETRY)) {
             return actor.ignoreStale(Wake.INSTANCE); // A back-off is running, and its timer wakes the database.
         }
-        Optional<Duration> backOff = failover.backOff();
+        Optional<Duration> backOff = failover.backOff(database);
         if (backOff.isPresent()) {
             demand.deferWake();
             return Step.act(() -> actor.timers().start(Timer.RETRY, backOff.get()));

@@ -6,11 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.DoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The commands that monitor databases: {@code top}, {@code queries} and {@code logs}. They never wake a database. */
 final class MonitoringCommands {
+
+    private static final int MOST_LATE_STEPS = 2;
 
     private static final String DEFAULT_SINCE = "1h";
 
@@ -91,14 +94,17 @@ final class MonitoringCommands {
         }
     }
 
-    /** Returns the last complete step, or the current one if there is no other. */
+    /** Returns the last complete step, or the current one if there is no other. The server's figures arrive late. */
     private static Optional<Json> newest(Json metrics) {
-        List<Json> steps = rows(metrics);
+        List<Json> steps = rows(metrics).reversed();
         Instant running = Instant.now().minusSeconds((long) metrics.number("step_seconds"));
-        return steps.reversed().stream()
+        List<Json> ended = steps.stream()
                 .filter(step -> Instant.parse(step.text("at")).isBefore(running))
-                .findFirst()
-                .or(() -> steps.isEmpty() ? Optional.empty() : Optional.of(steps.getLast()));
+                .limit(MOST_LATE_STEPS + 1)
+                .toList();
+        return Stream.of(ended.stream().filter(step -> !step.isNull("wal_bytes")), ended.stream(), steps.stream())
+                .flatMap(candidates -> candidates)
+                .findFirst();
     }
 
     /** Turns counters into rates, and shows each value beside its limit. */
@@ -118,8 +124,10 @@ final class MonitoringCommands {
                 .with("rollbacks/s", rate(step, "rollbacks", seconds))
                 .with("buffer reads/s", rate(step, "buffer_reads", seconds))
                 .with("fetched blocks/s", rate(step, "read_through_misses", seconds))
-                .with("WAL/s", Cells.bytes(step.number("wal_bytes") / seconds))
-                .with("commit wait", String.format(Locale.ROOT, "%.1f ms", step.number("commit_wait_seconds") * 1000))
+                .with("WAL/s", known(step, "wal_bytes", bytes -> Cells.bytes(bytes / seconds)))
+                .with(
+                        "commit wait",
+                        known(step, "commit_wait_seconds", wait -> String.format(Locale.ROOT, "%.1f ms", wait * 1000)))
                 .with("size", bytes(step, "storage_bytes"));
     }
 
@@ -127,17 +135,21 @@ final class MonitoringCommands {
         return used + " of " + limit;
     }
 
+    private static String known(Json step, String field, DoubleFunction<String> text) {
+        return step.isNull(field) ? "-" : text.apply(step.number(field));
+    }
+
     private static String number(Json step, String field) {
-        double value = step.number(field);
-        return String.format(Locale.ROOT, value == Math.rint(value) ? "%.0f" : "%.1f", value);
+        return known(
+                step, field, value -> String.format(Locale.ROOT, value == Math.rint(value) ? "%.0f" : "%.1f", value));
     }
 
     private static String rate(Json step, String field, double seconds) {
-        return String.format(Locale.ROOT, "%.2f", step.number(field) / seconds);
+        return known(step, field, value -> String.format(Locale.ROOT, "%.2f", value / seconds));
     }
 
     private static String bytes(Json step, String field) {
-        return Cells.bytes(step.number(field));
+        return known(step, field, Cells::bytes);
     }
 
     private static void queries(Call call) {

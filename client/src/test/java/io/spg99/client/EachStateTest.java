@@ -112,7 +112,10 @@ class EachStateTest extends EachFixture {
         write("v42.sql", "DROP TABLE old");
 
         expect(1, shop.each(ONE_BY_ONE, "true again"), "v.jsonl belongs to another program or other arguments");
-        expect(1, shop.run("each", "shop/*", "--state", "v.jsonl", "--upgrade-to", "18"), "another program or other arguments");
+        expect(
+                1,
+                shop.run("each", "shop/*", "--state", "v.jsonl", "--upgrade-to", "18"),
+                "another program or other arguments");
         expect(1, shop.each("shop/* --state v42.sql", "true"), "v42.sql is not a state file");
 
         assertEquals("DROP TABLE old", read("v42.sql"));

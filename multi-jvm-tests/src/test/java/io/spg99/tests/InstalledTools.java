@@ -45,6 +45,11 @@ public final class InstalledTools {
         return release("previous");
     }
 
+    /** Does the same for the last release with data format 11, which has no standbys and does not cut a lineage. */
+    public static String releaseOfFormatEleven() throws IOException {
+        return release("format-11");
+    }
+
     /** Does the same for the last release with data format 9, which has neither PostgreSQL 18 nor scheduled jobs. */
     public static String releaseOfFormatNine() throws IOException {
         return release("format-9");

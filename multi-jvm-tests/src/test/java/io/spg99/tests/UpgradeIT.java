@@ -50,6 +50,17 @@ class UpgradeIT {
     @Test
     @LongRunning
     @OlderRelease
+    void givenADirectoryOfFormatEleven_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
+        upgradeAndGoBack(
+                InstalledTools.releaseOfFormatEleven(),
+                new FormatsFourToSix("on"),
+                new FormatSeven(),
+                new StoredSharedRoles(false));
+    }
+
+    @Test
+    @LongRunning
+    @OlderRelease
     void givenADirectoryOfFormatNine_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
         upgradeAndGoBack(
                 InstalledTools.releaseOfFormatNine(),
@@ -90,6 +101,13 @@ class UpgradeIT {
     @Test
     void givenACopyOfThePreviousRelease_thenThisBuildRecoversItAndContinuesIt() throws Exception {
         recoverAndContinueCopy(InstalledTools.previousRelease());
+    }
+
+    @Test
+    @LongRunning
+    @OlderRelease
+    void givenACopyOfFormatEleven_thenThisBuildRecoversItAndContinuesIt() throws Exception {
+        recoverAndContinueCopy(InstalledTools.releaseOfFormatEleven());
     }
 
     /** The layers of that release have no checksums in their groups and names. */

@@ -83,6 +83,7 @@ class SettingsFileTest {
                         "reads-format-11",
                         "reads-format-12",
                         "reads-format-13",
+                        "reads-format-14",
                         "reads-format-10",
                         "ignores-leaving-members"),
                 all.getStringList("pekko.cluster.roles"));

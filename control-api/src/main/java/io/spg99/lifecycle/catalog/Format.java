@@ -32,7 +32,10 @@ public enum Format {
     V12(12, "reads-format-12", 18),
 
     /** A node without it could not read the events of a standby, and would run one as the candidate of a handoff. */
-    V13(13, "reads-format-13", 19);
+    V13(13, "reads-format-13", 19),
+
+    /** A node without it could not read a request for a restart. Nothing is stored, so its version is not recorded. */
+    V14(14, "reads-format-14", 20);
 
     private final int number;
     private final String role;

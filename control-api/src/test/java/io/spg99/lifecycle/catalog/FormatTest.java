@@ -30,8 +30,9 @@ class FormatTest {
                         "reads-format-9 16",
                         "reads-format-11 17",
                         "reads-format-12 18",
-                        "reads-format-13 19"),
-                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13)
+                        "reads-format-13 19",
+                        "reads-format-14 20"),
+                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13, 14)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());

@@ -100,8 +100,9 @@ groups:
           summary: The cluster would not survive the loss of its largest compute node
           description: The databases that are in use would not fit on the other compute nodes.
           runbook_url: operations/alerts.md#spg99noroomforfailover
+      # A catalog or database problem with a node has a cause, and so an alert on spg99_database_problems.
       - alert: Spg99CatalogDown
-        expr: max by (job) (spg99_health_problems{kind="catalog"}) > 0
+        expr: max by (job) (spg99_health_problems{kind="catalog", node=""}) > 0
         # The catalog is also away while the system database moves.
         for: 2m
         labels:
@@ -119,7 +120,7 @@ groups:
           description: Some databases get no node, and none can move.
           runbook_url: operations/alerts.md#spg99shardcoordinatorstuck
       - alert: Spg99DatabaseNotAnswering
-        expr: max by (job) (spg99_health_problems{kind="database"}) > 0
+        expr: max by (job) (spg99_health_problems{kind="database", node=""}) > 0
         labels:
           severity: critical
         annotations:
@@ -279,6 +280,42 @@ groups:
           summary: Commits are slow on {{ $labels.instance }}
           description: One commit in ten waits at least {{ $value | humanizeDuration }} for the Safekeepers.
           runbook_url: operations/alerts.md#spg99commitsslow
+      - alert: Spg99CommitsWaiting
+        expr: sum by (job) (spg99_database_problems{cause="commits_wait"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Commits wait in {{ $value }} databases
+          description: A new writer would not help. Health and last_error name the cause.
+          runbook_url: operations/alerts.md#spg99commitswaiting
+      - alert: Spg99WriterUnreachable
+        expr: sum by (job) (spg99_database_problems{cause="writer_unreachable"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A Gateway cannot reach the writers of {{ $value }} databases
+          description: The clients of that Gateway get errors. Health and last_error name the Gateway.
+          runbook_url: operations/alerts.md#spg99writerunreachable
+      - alert: Spg99SafekeeperNotFollowing
+        expr: sum by (job) (spg99_database_problems{cause="safekeeper_missing"}) > 0 unless on (job) spg99_health_problems{kind="safekeeper"}
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Only two Safekeepers get the WAL of {{ $value }} databases
+          description: If one of the two fails, the commits of such a database wait.
+          runbook_url: operations/alerts.md#spg99safekeepernotfollowing
+      - alert: Spg99CheckpointsHanging
+        expr: sum by (job) (spg99_database_problems{cause="checkpoints_hang"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Checkpoints hang in {{ $value }} databases
+          description: Such a database gets no snapshots, so its recovery takes longer and its commits will wait.
+          runbook_url: operations/alerts.md#spg99checkpointshanging
       - alert: Spg99SlotAtRisk
         expr: spg99_slot_limit_ratio >= 0.5
         labels:

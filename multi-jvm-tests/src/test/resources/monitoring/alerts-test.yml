@@ -446,6 +446,75 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_database_problems{job="spg99", instance="db1", cause="commits_wait"}'
+        values: 0+0x9 1+0x39 0+0x10
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="database", node="db1"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="Spg99CommitsWaiting", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_database_problems{job="spg99", instance="db1", cause="writer_unreachable"}'
+        values: 0+0x9 1+0x39 0+0x10
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="database", node="db1"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="Spg99WriterUnreachable", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_database_problems{job="spg99", instance="db1", cause="safekeeper_missing"}'
+        values: 0+0x9 1+0x39 0+0x10
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="database", node="db1"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m}
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="Spg99SafekeeperNotFollowing", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_database_problems{job="spg99", instance="db1", cause="checkpoints_hang"}'
+        values: 0+0x9 1+0x39 0+0x10
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="catalog", node="db1"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m}
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="Spg99CheckpointsHanging", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  # A Safekeeper that is down raises only its own alert.
+  - interval: 1m
+    input_series:
+      - series: 'spg99_database_problems{job="spg99", instance="db1", cause="safekeeper_missing"}'
+        values: 0+0x9 1000+0x39 0+0x10
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="safekeeper", node="db3"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99SafekeeperDown", job="spg99", node="db3"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_standbys_missing{job="spg99", instance="db1"}'
         values: 0+0x9 1+0x19 0+0x40
       - *up

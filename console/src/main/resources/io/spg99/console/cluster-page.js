@@ -123,8 +123,9 @@ function problemView(problem) {
 }
 
 /** The server's advice is exact, but English. Other languages put general advice before it. @param {Problem} problem */
-function adviceView({ kind, fix }) {
-  const general = hasText(`fix_${kind}`) && (language !== 'en' || !fix) ? t(`fix_${kind}`) : '';
+function adviceView({ kind, cause, fix }) {
+  const key = `fix_${cause ?? kind}`;
+  const general = hasText(key) && (language !== 'en' || !fix) ? t(key) : '';
   return general ? html`${general} <small lang="en">${fix}</small>` : fix;
 }
 

@@ -13,6 +13,7 @@ import { happeningView } from './happenings.js';
 import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
 import { localText, parseExpiry } from './moments.js';
+import { lastErrorView } from './notice.js';
 import { profileSize, profileText } from './profiles.js';
 import { may } from './rights.js';
 import { ask, attempt, branchTagsView, copyButton, emptyView, failedView, loadingView, Refusal, say, shownState, stateView, update } from './ui.js';
@@ -326,7 +327,7 @@ export class DatabasePage {
     return html`<section class="card now" aria-live="polite">
       <p>${stateView(state)} <span>${state.startsWith('import_') ? nothing : hint}</span></p>
       ${isLost() ? nothing : this.phasesView(database)}
-      ${database.last_error && database.state === 'error' ? html`<p class="problem">${database.last_error}</p>` : nothing}
+      ${lastErrorView(database)}
       <dl class="figures">
         <div><dt>${t('profile')}</dt><dd>${database.current_profile} <small>${profileSize(database.current_profile)}</small></dd></div>
         <div><dt>${t('connections')}</dt><dd>${count(database.active_connections)}</dd></div>

@@ -30,8 +30,18 @@ export function noticeView(offersCluster) {
   </div>`;
 }
 
-/** @param {import('./types.js').Problem} problem @returns {string} like "Disk nearly full: db2" */
-export function problemTitle({ kind, node }) {
-  const what = t(hasText(`problem_${kind}`) ? `problem_${kind}` : 'problem_other');
+/** Why a database has failed, or what is wrong with an awake one. @param {import('./types.js').Database} database */
+export function lastErrorView({ id, state, last_error }) {
+  if (!last_error || !['error', 'ready'].includes(state)) {
+    return nothing;
+  }
+  const problem = contact.health?.problems.find(({ cause, message }) => cause && message.includes(id));
+  const title = problem ? problemTitle({ ...problem, node: null }) : t('last_error');
+  return html`<p class="problem" data-last-error><b>${title}:</b> <span lang="en">${last_error}</span></p>`;
+}
+
+/** @param {import('./types.js').Problem} problem @returns {string} like "Wrong clock: db2" */
+export function problemTitle({ kind, node, cause }) {
+  const what = t([`problem_${cause}`, `problem_${kind}`].find(hasText) ?? 'problem_other');
   return node ? `${what}: ${node}` : what;
 }

@@ -332,6 +332,7 @@
  * @property {string} message
  * @property {string} fix
  * @property {string} since
+ * @property {string} [cause] what is wrong with an awake database
  */
 
 /**

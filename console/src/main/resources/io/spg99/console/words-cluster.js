@@ -17,6 +17,11 @@ const CLUSTER_WORDS = {
     fix_object_storage:
       'Run “spg99 doctor” on the machine. It checks the endpoint, the bucket and the keys. ' +
       'WAL collects on the Safekeepers’ disks until uploads work again.',
+    fix_commits_wait: 'Resolve the other problems first, above all those of Safekeepers and snapshots.',
+    fix_writer_unreachable: 'Check the network and the firewall between the Gateway and the writer.',
+    fix_safekeeper_missing: 'Check that Safekeeper’s disk, and its network to the writer. Stop no other Safekeeper meanwhile.',
+    fix_checkpoints_hang: 'Check the disk of the writer’s machine, and replace the writer.',
+    fix_standby_missing: 'The database’s page shows the cause.',
     fix_disk: 'Free some space or enlarge the disk. On a Safekeeper, also check the snapshot and archive lag below.',
     fix_certificate: 'If the certificate is your own, replace its files. Otherwise run “spg99 doctor” on the machine ' + 'to see why it was not renewed.',
     fix_zone: 'Give each node a zone, and spread the control nodes and each Safekeeper group over three zones.',
@@ -121,6 +126,11 @@ const CLUSTER_WORDS = {
     fix_pageserver: 'Прочитайте журнал узла с Pageserver и запустите узел, если он остановлен.',
     fix_object_storage:
       'Выполните на машине «spg99 doctor»: он проверит адрес, бакет и ключи. ' + 'Пока выгрузка не работает, WAL копится на дисках Safekeeper.',
+    fix_commits_wait: 'Сначала устраните другие проблемы, прежде всего с Safekeeper и снимками.',
+    fix_writer_unreachable: 'Проверьте сеть и межсетевой экран между шлюзом и основным сервером.',
+    fix_safekeeper_missing: 'Проверьте диск этого Safekeeper и его связь с основным сервером. Пока не останавливайте другие Safekeeper.',
+    fix_checkpoints_hang: 'Проверьте диск машины основного сервера и замените этот сервер.',
+    fix_standby_missing: 'Причина показана на странице базы данных.',
     fix_disk: 'Освободите место или увеличьте диск. Для Safekeeper проверьте ниже отставание снимков и архива.',
     fix_certificate:
       'Если это ваш собственный сертификат, замените его файлы. Иначе выполните на машине ' + '«spg99 doctor», чтобы узнать, почему он не обновился.',

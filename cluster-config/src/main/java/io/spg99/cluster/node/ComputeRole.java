@@ -106,7 +106,10 @@ final class ComputeRole {
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
         node.spawn(histories.follow(), "history-directory");
         this.systemTimeline = node.systemTimeline();
-        this.lags = new StorageLags(ClusterClock.CLOCK, node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
+        this.lags = new StorageLags(
+                ClusterClock.CLOCK,
+                node.config().getBytes("spg99.pageserver.wal-for-snapshot"),
+                node.resources().databaseProblems());
         lags.bindTo(node.resources().meters());
         double recoveryBound =
                 node.config().getDuration("spg99.compute.recovery-bound").toMillis() / 1000.0;

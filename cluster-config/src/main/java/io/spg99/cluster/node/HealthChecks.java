@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toSet;
 import io.spg99.cluster.health.Certificates;
 import io.spg99.cluster.health.ClusterHealth;
 import io.spg99.cluster.health.ClusterView;
+import io.spg99.cluster.health.DatabaseFaults;
 import io.spg99.cluster.health.Disks;
 import io.spg99.cluster.health.Fault;
 import io.spg99.cluster.health.HealthCollector;
@@ -16,15 +17,18 @@ import io.spg99.cluster.health.ProblemHistory;
 import io.spg99.cluster.health.SelfCheck;
 import io.spg99.cluster.health.StorageProbes;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.object.S3Settings;
+import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -83,11 +87,7 @@ final class HealthChecks {
                         () -> view(nodes), result, limits.safekeeperLagBytes(), ClusterClock.CLOCK)),
                 "health-collector"));
         SelfCheck.Subject subject = subject(limits);
-        SelfCheck check = new SelfCheck(
-                subject,
-                limits,
-                node.resources().meters(),
-                () -> OversizedMessages.of(node.system()).faults(subject.name()));
+        SelfCheck check = new SelfCheck(subject, limits, node.resources().meters(), this::noticedFaults);
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
@@ -100,6 +100,15 @@ final class HealthChecks {
             onExamined(result);
         });
         node.system().getWhenTerminated().whenComplete((done, failure) -> check.close());
+    }
+
+    private List<Fault> noticedFaults() {
+        boolean lacksSafekeeper = groups.reachable().size() < groups.all().size() * SafekeeperId.ALL.size();
+        List<Fault> faults = new ArrayList<>(OversizedMessages.of(node.system()).faults(settings.name()));
+        faults.addAll(new DatabaseFaults(
+                        settings.name(), SystemDatabase.ID, node.resources().databaseProblems())
+                .find(lacksSafekeeper));
+        return faults;
     }
 
     private void onExamined(SelfCheck.Result result) {

@@ -13,6 +13,7 @@ import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.PlatformArchitecture;
 import io.spg99.compute.limit.LimitCounters;
+import io.spg99.lifecycle.database.DatabaseProblems;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
@@ -71,6 +72,7 @@ final class NodeResources implements AutoCloseable {
     private final PrometheusMeterRegistry meters = new NodeMeters();
     private final ExecutorService blocking = blockingThreads();
     private final RequestOutcomes requests = new RequestOutcomes();
+    private final DatabaseProblems databaseProblems = new DatabaseProblems();
     private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
 
     /** {@link #close} closes these in this order. */
@@ -243,6 +245,10 @@ final class NodeResources implements AutoCloseable {
     /** How the requests to the bucket have ended. */
     RequestOutcomes requests() {
         return requests;
+    }
+
+    DatabaseProblems databaseProblems() {
+        return databaseProblems;
     }
 
     /** It is empty until {@link StorageDiscovery} has started. */

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.spg99.lifecycle.group.GroupWatch;
 import java.time.Instant;
@@ -41,8 +42,22 @@ public interface Health {
      * @param node  the name of the node concerned; null if that is not known
      * @param fix   what to do
      * @param since when the answering node first noticed it
+     * @param cause a word for what is wrong with an awake database; null for other problems
      */
-    record Problem(Kind kind, @Nullable String node, String message, String fix, Instant since) {}
+    record Problem(
+            Kind kind,
+            @Nullable String node,
+            String message,
+            String fix,
+            Instant since,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            String cause) {
+
+        public Problem(Kind kind, @Nullable String node, String message, String fix, Instant since) {
+            this(kind, node, message, fix, since, null);
+        }
+    }
 
     enum Kind {
         MEMBER,

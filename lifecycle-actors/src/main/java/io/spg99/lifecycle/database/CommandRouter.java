@@ -484,6 +484,9 @@ record CommandRouter(
         List<DatabaseEvent> all = List.of(events);
         return effects.persist(all).thenRun((DatabaseState after) -> {
             actor.log().name(after);
+            if (!(after instanceof Existing existing) || existing.isAsleep()) {
+                actor.problems().clear();
+            }
             parts.replicas.onPersisted(after, all);
             if (before instanceof Existing from && after instanceof Existing to) {
                 parts.jobs.onPersisted(from, to, all);

@@ -335,8 +335,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         DatabaseTimings timings =
                 journal instanceof JournalChoice.InMemory ? services.timings().inHurry() : services.timings();
         DatabaseLog log = new DatabaseLog(id, context::getLog);
-        this.actor =
-                new DatabaseContext(id, context, new DatabaseTimers(context, timers), log, open, services, timings);
+        this.actor = new DatabaseContext(
+                id,
+                context,
+                new DatabaseTimers(context, timers),
+                log,
+                open,
+                services,
+                timings,
+                services.historyServices().lags().problems().reporter(id));
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
@@ -391,6 +398,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void onPreRestart(DatabaseState state) {
+        actor.problems().clear();
         lag.clear();
         router.parts().jobs.releaseWake();
         router.parts().standby.forgetMetrics();
@@ -400,6 +408,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** Before the end of the recovery, {@code state} is incomplete. {@link OpenRequests} then refuses the requests. */
     private void onPostStop(DatabaseState state) {
+        actor.problems().clear();
         lag.clear();
         router.parts().jobs.releaseWake();
         router.parts().standby.forgetMetrics();

@@ -35,6 +35,7 @@ public final class StorageLags {
 
     private final Clock clock;
     private final long walForSnapshot;
+    private final DatabaseProblems problems;
     private final SlotMetrics slots = new SlotMetrics();
 
     // Each reporter has a key of its own, because the next actor of a database may start before the last has ended.
@@ -45,6 +46,12 @@ public final class StorageLags {
 
     /** @param walForSnapshot the bytes of WAL after which the Pageserver makes a snapshot */
     public StorageLags(Clock clock, long walForSnapshot) {
+        this(clock, walForSnapshot, new DatabaseProblems());
+    }
+
+    /** @param problems are shared with the node's health checks */
+    public StorageLags(Clock clock, long walForSnapshot, DatabaseProblems problems) {
+        this.problems = problems;
         this.clock = clock;
         this.walForSnapshot = walForSnapshot;
     }
@@ -56,6 +63,7 @@ public final class StorageLags {
 
     public void bindTo(MeterRegistry meters) {
         slots.bindTo(meters);
+        problems.bindTo(meters);
         registry = Optional.of(meters);
         addGauges(meters, SafekeeperGroup.FIRST);
         groups.keySet().forEach(group -> addGauges(meters, group));
@@ -105,6 +113,10 @@ public final class StorageLags {
 
     public SlotMetrics slots() {
         return slots;
+    }
+
+    DatabaseProblems problems() {
+        return problems;
     }
 
     public long walForSnapshot() {

@@ -102,7 +102,7 @@ record NodeFaults(String node, HealthSettings settings) {
                 quoted(fault.fix()));
     }
 
-    private static String quoted(String text) {
+    static String quoted(String text) {
         return ShownText.shortened(ShownText.harmless(text), 400);
     }
 

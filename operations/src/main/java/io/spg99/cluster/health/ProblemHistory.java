@@ -1,5 +1,6 @@
 package io.spg99.cluster.health;
 
+import io.spg99.lifecycle.database.DatabaseProblems.Cause;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.lifecycle.http.Health.Problem;
 import io.spg99.storage.time.ClusterClock;
@@ -49,7 +50,15 @@ public final class ProblemHistory {
             next.putIfAbsent(
                     key,
                     new Entry(
-                            new Problem(fault.kind(), fault.node(), fault.message(), fault.fix(), since),
+                            new Problem(
+                                    fault.kind(),
+                                    fault.node(),
+                                    fault.message(),
+                                    fault.fix(),
+                                    since,
+                                    DatabaseFaults.causeOf(fault)
+                                            .map(Cause::word)
+                                            .orElse(null)),
                             !TRANSIENT.contains(fault.kind()) || !now.isBefore(since.plus(GRACE))));
         }
         return new ProblemHistory(next);

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.children;
 
+import io.spg99.lifecycle.database.DatabaseProblems.Cause;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.FromQuorum;
 import io.spg99.lifecycle.database.InternalMessage.QuorumTerminated;
@@ -34,9 +35,6 @@ public final class QuorumChild {
     private final ActorRef<QuorumEvent> events;
 
     private Optional<ActorRef<QuorumCommand>> child = Optional.empty();
-
-    /** Why the writer's commits wait, as the quorum reports it. Users see it as {@code last_error} while they do. */
-    private Optional<String> whyCommitsWait = Optional.empty();
 
     public QuorumChild(DatabaseContext actor, ChildSpawner spawner, RetryingRequests requests) {
         this.actor = actor;
@@ -126,12 +124,12 @@ public final class QuorumChild {
     public void stop() {
         child.ifPresent(actor.context()::stop);
         child = Optional.empty();
-        whyCommitsWait = Optional.empty();
+        actor.problems().set(Cause.COMMITS_WAIT, Optional.empty());
         requests.abandon();
     }
 
     public void onWaiting(QuorumEvent.Waiting waiting) {
-        whyCommitsWait = waiting.reason();
+        actor.problems().set(Cause.COMMITS_WAIT, waiting.reason());
         actor.log()
                 .warn(
                         "generation={} {}",
@@ -140,7 +138,7 @@ public final class QuorumChild {
     }
 
     public Optional<String> whyCommitsWait() {
-        return whyCommitsWait;
+        return actor.problems().sentence(Cause.COMMITS_WAIT);
     }
 
     /** Returns true if {@code dead} was the current child, and then starts {@link Timer#RESPAWN_QUORUM}. */
@@ -150,7 +148,7 @@ public final class QuorumChild {
         }
         actor.log().error("the actor of the WAL quorum failed: restarting it in {}", ChildSpawner.RESPAWN_AFTER);
         child = Optional.empty();
-        whyCommitsWait = Optional.empty();
+        actor.problems().set(Cause.COMMITS_WAIT, Optional.empty());
         actor.timers().start(Timer.RESPAWN_QUORUM, ChildSpawner.RESPAWN_AFTER);
         return true;
     }

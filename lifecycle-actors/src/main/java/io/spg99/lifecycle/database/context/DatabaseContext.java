@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.context;
 
 import io.spg99.lifecycle.database.Database.Command;
+import io.spg99.lifecycle.database.DatabaseProblems;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseTimings;
@@ -19,6 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * What every part of one Database actor needs: its identity, timers, log, open requests and services.
  *
  * @param timings are to be used instead of those in {@code services}, because the system database has shorter ones
+ * @param problems takes the causes that {@code last_error}, health and the alerts show
  */
 public record DatabaseContext(
         String id,
@@ -27,7 +29,20 @@ public record DatabaseContext(
         DatabaseLog log,
         OpenRequests openRequests,
         DatabaseServices services,
-        DatabaseTimings timings) {
+        DatabaseTimings timings,
+        DatabaseProblems.Reporter problems) {
+
+    /** A released constructor. Health does not show the problems of its actor. */
+    public DatabaseContext(
+            String id,
+            ActorContext<Command> context,
+            DatabaseTimers timers,
+            DatabaseLog log,
+            OpenRequests openRequests,
+            DatabaseServices services,
+            DatabaseTimings timings) {
+        this(id, context, timers, log, openRequests, services, timings, new DatabaseProblems().reporter(id));
+    }
 
     public Instant now() {
         return services.clock().instant();

@@ -140,9 +140,10 @@ public final class CatalogProjection {
         }
     }
 
-    /** Writes the view again if the catalog's copy has an error whose cause has ended. No event records such an end. */
+    /** Writes the view again if an error has ended, or a problem has begun. No event records either. */
     public void removeEndedTrouble(Existing database) {
-        if (trouble.isPresent() && !trouble.equals(status.trouble(database))) {
+        if ((trouble.isPresent() || actor.problems().mostSerious().isPresent())
+                && !trouble.equals(status.trouble(database))) {
             project(database);
         }
     }

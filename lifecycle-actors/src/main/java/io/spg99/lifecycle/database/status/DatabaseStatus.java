@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.status;
 
 import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.DatabaseProblems;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
@@ -59,9 +60,6 @@ public final class DatabaseStatus {
     private Optional<String> restoreTrouble = Optional.empty();
 
     private StandbyView standby = StandbyView.NONE;
-
-    /** Why the database lacks its standby, if that lasts. */
-    private Optional<String> standbyTrouble = Optional.empty();
 
     public DatabaseStatus(
             DatabaseContext actor,
@@ -153,8 +151,8 @@ public final class DatabaseStatus {
                 .filter(reason -> !database.isAsleep())
                 .or(requests::lastFailure)
                 .or(() -> restoreTrouble)
-                .or(replicas::trouble)
-                .or(() -> standbyTrouble);
+                .or(actor.problems()::mostSerious)
+                .or(replicas::trouble);
     }
 
     private ReadersView readers(Existing database) {
@@ -168,9 +166,9 @@ public final class DatabaseStatus {
     public boolean setStandby(StandbyView view, Optional<String> trouble) {
         boolean changed = !view.state().equals(standby.state())
                 || !view.node().equals(standby.node())
-                || !trouble.equals(standbyTrouble);
+                || !trouble.equals(actor.problems().sentence(DatabaseProblems.Cause.STANDBY_MISSING));
         standby = view;
-        standbyTrouble = trouble;
+        actor.problems().set(DatabaseProblems.Cause.STANDBY_MISSING, trouble);
         return changed;
     }
 

@@ -26,6 +26,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -167,9 +168,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * @param force also while client connections are active
      * @param purge the data is not kept; an earlier release sends no such field, and keeps no data
      * @param dropped SQL asks, so the data is kept for the {@linkplain DeletionPolicy#shortPeriod short period}
+     * @param sentAt when the request was first sent, if this is a repetition, which must not undo a later undelete
      */
-    public record Delete(boolean force, boolean purge, boolean dropped, ActorRef<DatabaseReply> replyTo)
+    public record Delete(
+            boolean force, boolean purge, boolean dropped, Optional<Instant> sentAt, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {
+
+        public Delete(boolean force, boolean purge, boolean dropped, ActorRef<DatabaseReply> replyTo) {
+            this(force, purge, dropped, Optional.empty(), replyTo);
+        }
 
         public Delete(boolean force, boolean purge, ActorRef<DatabaseReply> replyTo) {
             this(force, purge, false, replyTo);
@@ -191,16 +198,30 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record ShowHistory(Optional<Lsn> before, int limit, ActorRef<HistoryReply> replyTo)
             implements HistoryRequest, LifecycleMessage {}
 
-    /** See {@link Histories#points}. */
-    public record Points(PointRequest request, ActorRef<HistoryReply> replyTo)
-            implements HistoryRequest, LifecycleMessage {}
+    /**
+     * See {@link Histories#points}.
+     *
+     * @param point the ID of the point that is to be created or deleted, which makes a repetition harmless
+     */
+    public record Points(PointRequest request, Optional<TimelineId> point, ActorRef<HistoryReply> replyTo)
+            implements HistoryRequest, LifecycleMessage {
+
+        public Points(PointRequest request, ActorRef<HistoryReply> replyTo) {
+            this(request, Optional.empty(), replyTo);
+        }
+    }
 
     /** See {@link Histories#trial}. */
     public record Try(String id, Optional<String> build, ActorRef<HistoryReply> replyTo)
             implements HistoryRequest, LifecycleMessage {}
 
-    /** See {@link Histories#restore}. */
-    public record Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo)
+    /**
+     * See {@link Histories#restore}.
+     *
+     * @param timeline the ID of the new timeline, apart from its group; the actor recognizes a repetition by it
+     */
+    public record Restore(
+            Copy from, List<String> extensions, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {
 
         /** The list only allows an early refusal. The seal checks all extensions. */
@@ -211,14 +232,27 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             extensions = MessageBounds.first(Objects.requireNonNullElse(extensions, List.of()), MOST_EXTENSIONS);
         }
 
+        public Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo) {
+            this(from, extensions, Optional.empty(), replyTo);
+        }
+
         public Restore(Copy from, ActorRef<DatabaseReply> replyTo) {
             this(from, List.of(), replyTo);
         }
     }
 
-    /** See {@link Histories#move}. */
-    public record ChangeGroup(GroupMove move, ActorRef<DatabaseReply> replyTo)
-            implements LifecycleRequest, LifecycleMessage {}
+    /**
+     * See {@link Histories#move}.
+     *
+     * @param timeline as in {@link Restore}
+     */
+    public record ChangeGroup(GroupMove move, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {
+
+        public ChangeGroup(GroupMove move, ActorRef<DatabaseReply> replyTo) {
+            this(move, Optional.empty(), replyTo);
+        }
+    }
 
     /** See {@link Histories#cancel}. */
     public record Cancel(String operationId, ActorRef<DatabaseReply> replyTo)

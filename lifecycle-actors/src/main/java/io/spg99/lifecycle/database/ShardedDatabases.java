@@ -5,6 +5,7 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.WriterLocation;
+import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
@@ -13,15 +14,20 @@ import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.MessageTooLargeException;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -29,6 +35,8 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.sharding.typed.ClusterShardingQuery;
 import org.apache.pekko.cluster.sharding.typed.ClusterShardingSettings;
@@ -52,6 +60,9 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     /** The role of the nodes that can read {@link Database.SleepIfUnused}. Older programs ignore it. */
     public static final String SLEEPS_IF_UNUSED = "sleeps-if-unused";
+
+    /** The role of the nodes that recognize a repeated request for a restore or a restore point by its ID. */
+    public static final String KNOWS_REPETITIONS = "knows-repeated-requests";
 
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
@@ -245,17 +256,28 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> delete(String databaseId, boolean force) {
-        return ask(databaseId, replyTo -> new Database.Delete(force, replyTo), askTimeout);
+        return delete(databaseId, force, false, false);
     }
 
     @Override
     public CompletionStage<DatabaseReply> drop(String databaseId, boolean force) {
-        return ask(databaseId, replyTo -> new Database.Delete(force, false, true, replyTo), askTimeout);
+        return delete(databaseId, force, false, true);
     }
 
     @Override
     public CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
-        return ask(databaseId, replyTo -> new Database.Delete(force, true, replyTo), askTimeout);
+        return delete(databaseId, force, true, false);
+    }
+
+    private CompletionStage<DatabaseReply> delete(String databaseId, boolean force, boolean purge, boolean dropped) {
+        Optional<Instant> sentAt = Optional.of(ClusterClock.CLOCK.instant());
+        AtomicBoolean sent = new AtomicBoolean();
+        // The first attempt has no time, so that a difference between two clocks cannot refuse it.
+        return askRepeatable(
+                databaseId,
+                replyTo -> new Database.Delete(
+                        force, purge, dropped, sent.getAndSet(true) ? sentAt : Optional.empty(), replyTo),
+                askTimeout);
     }
 
     @Override
@@ -278,8 +300,46 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
-        return sharding.entityRefFor(Database.KEY, databaseId)
-                .ask(replyTo -> new Database.Points(request, replyTo), createTimeout);
+        return switch (request) {
+            case PointRequest.Create create -> changePoint(databaseId, create, newId());
+            case PointRequest.Delete delete -> deletePoint(databaseId, delete);
+            case PointRequest.Show show -> askPoints(databaseId, show);
+            case PointRequest.SetExpiry set -> askPoints(databaseId, set);
+        };
+    }
+
+    private CompletionStage<HistoryReply> askPoints(String databaseId, PointRequest request) {
+        return askHistory(databaseId, replyTo -> new Database.Points(request, replyTo), createTimeout);
+    }
+
+    /** Looks the point up first, so that a repetition neither reports it as missing nor deletes a later one of its name. */
+    private CompletionStage<HistoryReply> deletePoint(String databaseId, PointRequest.Delete delete) {
+        return askPoints(databaseId, new PointRequest.Show(Optional.of(delete.name())))
+                .thenCompose(shown -> {
+                    if (!(shown instanceof HistoryReply.Points found)) {
+                        return CompletableFuture.completedStage(shown);
+                    }
+                    Optional<TimelineId> id =
+                            found.points().getFirst().operationId().map(TimelineId::new);
+                    return changePoint(databaseId, delete, id)
+                            .thenApply(reply -> reply instanceof HistoryReply.NoSuchPoint ? found : reply);
+                });
+    }
+
+    private CompletionStage<HistoryReply> changePoint(
+            String databaseId, PointRequest request, Optional<TimelineId> id) {
+        return askHistory(
+                databaseId, replyTo -> new Database.Points(request, id, replyTo), createTimeout, whileKnown());
+    }
+
+    private static Optional<TimelineId> newId() {
+        return Optional.of(SealPlans.id(UUID.randomUUID()));
+    }
+
+    /** Tells whether a request with an ID may be repeated. An older node would ignore the ID, and execute it again. */
+    private BooleanSupplier whileKnown() {
+        boolean atFirst = allHostsHave(KNOWS_REPETITIONS);
+        return () -> atFirst && allHostsHave(KNOWS_REPETITIONS);
     }
 
     @Override
@@ -289,12 +349,19 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
-        return ask(databaseId, replyTo -> new Database.Restore(from, extensions, replyTo), createTimeout);
+        Optional<TimelineId> timeline = newId();
+        return askRepeatable(
+                databaseId,
+                replyTo -> new Database.Restore(from, extensions, timeline, replyTo),
+                createTimeout,
+                whileKnown());
     }
 
     @Override
     public CompletionStage<DatabaseReply> move(String databaseId, GroupMove move) {
-        return ask(databaseId, replyTo -> new Database.ChangeGroup(move, replyTo), createTimeout);
+        Optional<TimelineId> timeline = newId();
+        return askRepeatable(
+                databaseId, replyTo -> new Database.ChangeGroup(move, timeline, replyTo), createTimeout, whileKnown());
     }
 
     @Override
@@ -310,19 +377,49 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** Sends a request that has the same effect if the database gets it twice. */
     private CompletionStage<DatabaseReply> askRepeatable(
             String databaseId, Function<ActorRef<DatabaseReply>, Database.Command> command, Duration timeout) {
+        return askRepeatable(databaseId, command, timeout, () -> true);
+    }
+
+    private CompletionStage<DatabaseReply> askRepeatable(
+            String databaseId,
+            Function<ActorRef<DatabaseReply>, Database.Command> command,
+            Duration timeout,
+            BooleanSupplier mayRepeat) {
         return InterruptedRequest.repeat(
                 left -> ask(databaseId, command, left),
                 reply -> reply instanceof DatabaseReply.Unavailable later && later.interrupted(),
+                hostLoss(),
+                mayRepeat,
                 timeout);
     }
 
-    /** Sends a request that only reads. */
+    /** The same for a request about the history. */
     private CompletionStage<HistoryReply> askHistory(
             String databaseId, Function<ActorRef<HistoryReply>, Database.Command> command, Duration timeout) {
+        return askHistory(databaseId, command, timeout, () -> true);
+    }
+
+    private CompletionStage<HistoryReply> askHistory(
+            String databaseId,
+            Function<ActorRef<HistoryReply>, Database.Command> command,
+            Duration timeout,
+            BooleanSupplier mayRepeat) {
         return InterruptedRequest.repeat(
                 left -> sharding.entityRefFor(Database.KEY, databaseId).ask(command, left),
                 reply -> reply instanceof HistoryReply.Unavailable later && later.interrupted(),
+                hostLoss(),
+                mayRepeat,
                 timeout);
+    }
+
+    /** Tells whether the cluster has removed a node with Database actors since this call. */
+    private BooleanSupplier hostLoss() {
+        ClusterEvent.CurrentClusterState before = cluster.state();
+        return () -> before.members().exists(member -> member.hasRole(ROLE) && !isMember(member));
+    }
+
+    private boolean isMember(Member member) {
+        return cluster.state().members().exists(member::equals);
     }
 
     private CompletionStage<DatabaseReply> ask(

@@ -505,6 +505,63 @@ class DatabaseHistoryTest {
         assertTrue(request.notBefore().isAfter(END));
     }
 
+    private static DatabaseReply repeatRestore(World world, TimelineId timeline) {
+        TestProbe<DatabaseReply> caller = KIT.createTestProbe();
+        world.database.tell(new Database.Restore(
+                new Copy(Samples.SOURCE, false), List.of(), Optional.of(timeline), caller.getRef()));
+        return caller.receiveMessage();
+    }
+
+    private World restoringTo(TimelineId timeline) {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        world.deliver(new Database.Restore(
+                new Copy(Samples.SOURCE, false), List.of(), Optional.of(timeline), world.replies.getRef()));
+        return world;
+    }
+
+    @Test
+    void givenAFinishedRestore_whenTheNextActorGetsItAgain_thenItReportsTheSuccessAndRestoresNothing() {
+        TimelineId timeline = Samples.RESTORED.timeline().timeline();
+        World world = restoringTo(timeline);
+        seal();
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        world.accepted();
+        world.restart();
+
+        DatabaseReply.Accepted again = (DatabaseReply.Accepted) repeatRestore(world, timeline);
+
+        assertFalse(again.view().history().restoring());
+        assertEquals(timeline.value(), again.operation().orElseThrow().id());
+        assertEquals(
+                LongOperation.State.SUCCEEDED, again.operation().orElseThrow().state());
+    }
+
+    @Test
+    void givenALaterPointOfTheSameName_whenADeletionIsRepeated_thenThatPointStays() {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        world.deliver(
+                new Database.Points(new PointRequest.Create("v1", Samples.SOURCE, Optional.empty()), answers.getRef()));
+
+        world.deliver(
+                new Database.Points(new PointRequest.Delete("v1"), Optional.of(Samples.TIMELINE), answers.getRef()));
+
+        answers.expectMessage(new HistoryReply.NoSuchPoint());
+        assertFalse(wrote(world, DatabaseEvent.RestorePointRemoved.class));
+    }
+
+    @Test
+    void givenAFailedRestore_whenTheNextActorGetsItAgain_thenItReportsTheFailure() {
+        TimelineId timeline = Samples.RESTORED.timeline().timeline();
+        World world = restoringTo(timeline);
+        histories.nextSeal().answer().complete(new HistoryAnswer.SealRefused("the WAL is damaged"));
+        DatabaseReply failure = world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+        world.restart();
+
+        assertEquals(failure, repeatRestore(world, timeline));
+    }
+
     @Test
     void givenChangedLogins_whenRestored_thenTheCatalogHasTheOldOnesBeforeTheAnswerNamesThem() {
         World world = new World(KIT, histories.services(0));

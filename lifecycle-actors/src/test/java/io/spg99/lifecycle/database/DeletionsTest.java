@@ -110,6 +110,20 @@ class DeletionsTest {
         assertTrue(JobSetting.isOn(world.accepted().more()));
     }
 
+    @Test
+    void givenAnUndeletedDatabase_whenItsDeletionIsRepeated_thenItStays() {
+        Optional<Instant> sentAt = Optional.of(world.clock.instant());
+        delete(false);
+        world.accepted();
+        world.clockAdvances(Duration.ofSeconds(1));
+        undelete(awaitHidden());
+        world.accepted();
+
+        world.database.tell(new Database.Delete(true, false, false, sentAt, world.replies.getRef()));
+
+        assertEquals("the database was undeleted while this request was open", refusal());
+    }
+
     private String refusal() {
         return world.replies.expectMessageClass(DatabaseReply.Conflict.class).message();
     }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -9,6 +10,7 @@ import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -26,13 +28,16 @@ final class ShardingKit {
     private ShardingKit() {}
 
     static ActorTestKit node() {
+        return node(List.of(ShardedDatabases.ROLE, ShardedDatabases.KNOWS_REPETITIONS));
+    }
+
+    static ActorTestKit node(List<String> roles) {
         return ActorTestKit.create(
                 "sharded",
                 ConfigFactory.parseString("""
                     pekko.actor.provider = cluster
                     pekko.remote.artery.canonical.hostname = 127.0.0.1
                     pekko.remote.artery.canonical.port = 0
-                    pekko.cluster.roles = [compute]
                     pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
                     pekko.cluster.gossip-interval = 100ms
                     pekko.cluster.leader-actions-interval = 100ms
@@ -41,6 +46,7 @@ final class ShardingKit {
                     pekko.cluster.sharding.retry-interval = 200ms
                     pekko.coordinated-shutdown.exit-jvm = off
                     """)
+                        .withValue("pekko.cluster.roles", ConfigValueFactory.fromIterable(roles))
                         .withFallback(PersistenceTestKitPlugin.getInstance().config())
                         .withFallback(PersistenceTestKitSnapshotPlugin.config())
                         .withFallback(ConfigFactory.load()));
@@ -79,7 +85,7 @@ final class ShardingKit {
                 new MutableClock());
     }
 
-    private static Behavior<QuorumCommand> quorum() {
+    static Behavior<QuorumCommand> quorum() {
         return Behaviors.receiveMessage(message -> {
             if (message instanceof QuorumCommand.Create create) {
                 create.replyTo().tell(new QuorumReply.Created());

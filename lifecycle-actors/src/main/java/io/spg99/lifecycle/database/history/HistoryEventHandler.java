@@ -60,7 +60,7 @@ public final class HistoryEventHandler {
     }
 
     public Step.Go onPoints(Existing database, Database.Points command) {
-        return points.onRequest(database, command.request(), command.replyTo());
+        return points.onRequest(database, command.request(), command.point(), command.replyTo());
     }
 
     public Step.Go onEvent(Existing database, HistoryEvent event) {

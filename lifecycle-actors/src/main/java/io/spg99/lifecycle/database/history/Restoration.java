@@ -194,6 +194,11 @@ public final class Restoration {
     }
 
     public Step.Go onRestore(Existing database, Database.Restore restore) {
+        return answerIfRepeated(database, restore.timeline(), restore.replyTo())
+                .orElseGet(() -> onNewRestore(database, restore));
+    }
+
+    private Step.Go onNewRestore(Existing database, Database.Restore restore) {
         Copy asked = restore.from();
         Optional<Obstacle> obstacle = checks.ofRestore(database, asked);
         if (obstacle.isPresent()) {
@@ -202,10 +207,17 @@ public final class Restoration {
         Copy from = asked.build()
                 .map(build -> SealPlans.move(database, build).withMaxPause(asked.maxPause()))
                 .orElseGet(() -> PreparedResets.complete(database.spec(), asked));
-        return start(database, from, database.spec().timeline().group(), restore.extensions(), restore.replyTo());
+        TimelineId timeline =
+                newTimeline(restore.timeline(), database.spec().timeline().group());
+        return start(database, from, timeline, restore.extensions(), restore.replyTo());
     }
 
     public Step.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
+        return answerIfRepeated(database, change.timeline(), change.replyTo())
+                .orElseGet(() -> onNewMove(database, change));
+    }
+
+    private Step.Go onNewMove(Existing database, Database.ChangeGroup change) {
         GroupMove move = change.move();
         if (Moves.isUnderWay(database, move)) {
             return actor.reply(
@@ -214,8 +226,23 @@ public final class Restoration {
         }
         return checks.ofMove(database, move)
                 .map(obstacle -> actor.reply(change.replyTo(), DatabaseReply.of(obstacle)))
-                .orElseGet(
-                        () -> start(database, SealPlans.move(database, move), move.to(), List.of(), change.replyTo()));
+                .orElseGet(() -> start(
+                        database,
+                        SealPlans.move(database, move),
+                        newTimeline(change.timeline(), move.to()),
+                        List.of(),
+                        change.replyTo()));
+    }
+
+    private Optional<Step.Go> answerIfRepeated(
+            Existing database, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo) {
+        return timeline.flatMap(asked -> new RepeatedRestore(database, asked).answer(status))
+                .map(reply -> actor.reply(replyTo, reply));
+    }
+
+    /** The request of an earlier release names no timeline. */
+    private static TimelineId newTimeline(Optional<TimelineId> asked, SafekeeperGroup group) {
+        return asked.orElseGet(() -> SealPlans.id(UUID.randomUUID())).in(group);
     }
 
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
@@ -232,17 +259,13 @@ public final class Restoration {
     }
 
     private Step.Go start(
-            Existing database, Copy from, SafekeeperGroup group, List<String> used, ActorRef<DatabaseReply> replyTo) {
+            Existing database, Copy from, TimelineId timeline, List<String> used, ActorRef<DatabaseReply> replyTo) {
         String what = Moves.describe(database, from);
         Optional<Trial> trial = from.build().map(build -> SealPlans.newTrial(database, storage.known(database), build));
         List<DatabaseEvent> events = new ArrayList<>();
         // No abandoned timeline is deleted during a restore. Unlike the trial, earlier releases know this event.
         trial.ifPresent(tried -> events.add(new RestorePointRemoved(tried.timelineId(), actor.now())));
-        events.add(new RestoreStarted(
-                SealPlans.id(UUID.randomUUID()).in(group).value(),
-                from.withBuild(Optional.empty()),
-                actor.now(),
-                trial));
+        events.add(new RestoreStarted(timeline.value(), from.withBuild(Optional.empty()), actor.now(), trial));
         return new Step.Go(what + " requested", events, state -> {
             failures = 0;
             extensions = Optional.of(used);

@@ -56,7 +56,9 @@ final class RestorePoints {
         this.operations = operations;
     }
 
-    Step.Go onRequest(Existing database, PointRequest request, ActorRef<HistoryReply> replyTo) {
+    /** @param id that of the point which is to be created or deleted; an earlier release sends none */
+    Step.Go onRequest(
+            Existing database, PointRequest request, Optional<TimelineId> id, ActorRef<HistoryReply> replyTo) {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return reply(replyTo, new HistoryReply.Conflict("the database is being deleted"));
         }
@@ -66,12 +68,19 @@ final class RestorePoints {
                     new HistoryReply.Unavailable("the database is being created or restored: try again in a moment"));
         }
         return switch (request) {
-            case PointRequest.Create create -> create(database, create, replyTo);
+            case PointRequest.Create create ->
+                create(database, create, id.orElseGet(() -> SealPlans.id(UUID.randomUUID())), replyTo);
             case PointRequest.Show show -> show(database, show.name(), replyTo);
             case PointRequest.SetExpiry set ->
                 withPoint(database, set.name(), replyTo, point -> change(point.expiring(set.expiresAt()), replyTo));
             case PointRequest.Delete delete ->
-                withPoint(database, delete.name(), replyTo, point -> delete(point, replyTo));
+                withPoint(
+                        database,
+                        delete.name(),
+                        replyTo,
+                        point -> id.map(point.timeline()::equals).orElse(true)
+                                ? delete(point, replyTo)
+                                : reply(replyTo, new HistoryReply.NoSuchPoint()));
         };
     }
 
@@ -109,14 +118,19 @@ final class RestorePoints {
         return remove(point, "was cancelled");
     }
 
-    private Step.Go create(Existing database, PointRequest.Create create, ActorRef<HistoryReply> replyTo) {
-        Optional<String> refusal = refusal(database, create);
+    private Step.Go create(
+            Existing database, PointRequest.Create create, TimelineId id, ActorRef<HistoryReply> replyTo) {
+        Optional<RestorePoint> begun = find(database, id);
+        if (begun.isPresent()) {
+            return Step.act(() -> answer(database, List.of(begun.get()), replyTo));
+        }
+        Optional<String> refusal = refusal(database, create, id);
         if (refusal.isPresent()) {
             return reply(replyTo, new HistoryReply.Conflict(refusal.get()));
         }
-        String id = SealPlans.id(UUID.randomUUID()).value();
-        RestorePoint point =
-                new RestorePoint(create.name(), id, create.from(), actor.now(), create.expiresAt(), Optional.empty());
+
+        RestorePoint point = new RestorePoint(
+                create.name(), id.value(), create.from(), actor.now(), create.expiresAt(), Optional.empty());
         return Step.go(
                 "a restore point was requested",
                 state -> {
@@ -128,7 +142,11 @@ final class RestorePoints {
                 new RestorePointSet(point, actor.now()));
     }
 
-    private Optional<String> refusal(Existing database, PointRequest.Create create) {
+    private Optional<String> refusal(Existing database, PointRequest.Create create, TimelineId id) {
+        if (database.timelines().abandoned().contains(id.value())) {
+            return Optional.of("the restore point \"" + create.name()
+                    + "\" has failed or was removed while this request was open");
+        }
         if (database.timelines().point(create.name(), actor.now()).isPresent()) {
             return Optional.of("the database already has a restore point named \"" + create.name()
                     + "\": choose another name, or delete that point first");

@@ -24,6 +24,7 @@ import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.Retention;
@@ -55,9 +56,19 @@ public record Deletions(
     /** Deletes a running database only if it has no connections, or if the caller forces it. */
     public Step.Go onDelete(Existing database, Database.Delete request) {
         return answerIfDecided(database, request.purge(), request.replyTo())
+                .or(() -> refusalAfterUndelete(database, request))
                 .orElseGet(() -> request.force() || database.lifecycle() != Lifecycle.READY
                         ? delete(database, request)
                         : Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(request, activity))));
+    }
+
+    private Optional<Step.Go> refusalAfterUndelete(Existing database, Database.Delete request) {
+        return database.deletion()
+                .flatMap(Deletion::undoneAt)
+                .filter(undone -> request.sentAt().filter(undone::isAfter).isPresent())
+                .map(undone -> actor.reply(
+                        request.replyTo(),
+                        new DatabaseReply.Conflict("the database was undeleted while this request was open")));
     }
 
     public Step.Go onInspected(Existing database, DeleteInspected inspected) {

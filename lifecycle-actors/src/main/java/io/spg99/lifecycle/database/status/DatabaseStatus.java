@@ -24,6 +24,7 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Source;
@@ -119,6 +120,15 @@ public final class DatabaseStatus {
     /** Returns the reply to a request for a branch, a restore or a move, with the record of that operation. */
     public DatabaseReply acceptedWithOperation(Existing database) {
         return new DatabaseReply.Accepted(view(database), sequenceNumber(), operations.ofTimeline());
+    }
+
+    /** The same for the restore or move that makes this timeline, or has made it under an earlier actor. */
+    public DatabaseReply acceptedWithOperation(Existing database, String timelineId) {
+        Optional<LongOperation> operation = operations
+                .ofTimeline()
+                .filter(known -> known.id().equals(timelineId))
+                .or(() -> StateOperations.thatMade(database, timelineId));
+        return new DatabaseReply.Accepted(view(database), sequenceNumber(), operation);
     }
 
     public OperationTracker operations() {

@@ -86,6 +86,21 @@ final class StateOperations {
                 .map(branch -> branch.withProgress(Optional.of(database.base().isPresent() ? CREATING : SEALING)));
     }
 
+    /** Returns the finished restore or move that has made this timeline, if the history still has the one before it. */
+    static Optional<LongOperation> thatMade(Existing database, String timelineId) {
+        String next = database.spec().timelineId();
+        for (Timelines.Former left : database.timelines().former().reversed()) {
+            if (next.equals(timelineId)) {
+                Kind kind = Kind.valueOf(left.replacement().kind().name());
+                return Optional.of(LongOperation.of(timelineId, kind, database.spec(), Optional.empty(), left.until())
+                        .withUpgrade(left.replacement().upgrade())
+                        .ended(LongOperation.State.SUCCEEDED, Optional.empty(), left.until()));
+            }
+            next = left.base().timelineId();
+        }
+        return Optional.empty();
+    }
+
     private static String progress(Existing database, Kind kind) {
         if (database.timelines().restoring().flatMap(RestoreStarted::trial).isPresent()) {
             return "trying it on a hidden branch, while the database is open";

@@ -45,7 +45,7 @@ public record Waking(
             demand.expectSubscribed();
         }
         if (stopping.isLeaving()) {
-            return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
+            return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node", true));
         }
         if (waitsForRestore(database)) {
             return status.acceptAfter(Step.act(demand::deferWake), replyTo);

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -75,7 +76,7 @@ class ConfinementIT {
             Path writer = socketOf(databases, "app");
 
             for (Path socket : List.of(writer, socketOfReplica(databases), socketOfSeal(databases))) {
-                try (Connection superuser = AgentSession.open(socket)) {
+                try (Connection superuser = AgentSession.open(socket, HANG)) {
                     assertEquals(StockBuilds.TESTED + "\n", read(superuser, Path.of("PG_VERSION")));
                     assertEquals("words", read(superuser, extra));
                     for (Path file : foreignFiles(dev, neighbour)) {
@@ -104,7 +105,7 @@ class ConfinementIT {
         try (DevProcess dev = start("spg99.confinement.enabled = false")) {
             PreparedBranches databases = new PreparedBranches(dev);
             Path neighbour = socketOf(databases, "neighbour");
-            try (Connection superuser = AgentSession.open(socketOf(databases, "app"))) {
+            try (Connection superuser = AgentSession.open(socketOf(databases, "app"), HANG)) {
                 for (Path file : foreignFiles(dev, neighbour)) {
                     assertFalse(read(superuser, file).isEmpty(), file::toString);
                 }

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -133,7 +134,7 @@ record PreparedBranches(DevProcess dev, ApiClient api) {
                 .ignoreExceptions()
                 .until(() -> {
                     for (Path socket : socketsOfSeals()) {
-                        try (Connection agent = AgentSession.open(socket)) {
+                        try (Connection agent = AgentSession.open(socket, HANG)) {
                             if (!FirstColumn.strings(agent, query).isEmpty()) {
                                 return true;
                             }

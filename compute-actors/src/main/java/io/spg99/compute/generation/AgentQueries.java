@@ -62,7 +62,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
     boolean configure(GenerationSpec spec, WriterAddress writer, Optional<WalHold> hold)
             throws IOException, SQLException {
         Optional<String> failure = Optional.empty();
-        try (Connection connection = AgentSession.open(socket(writer))) {
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT)) {
             // A role that was just renamed has its old attributes and settings, which only a second pass finds.
             if (ManagedConfiguration.apply(connection, spec)) {
                 ManagedConfiguration.apply(connection, spec);
@@ -89,7 +89,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
 
     /** Sets the distance between PostgreSQL's own checkpoints. It writes no WAL. */
     void setMaxWalSize(WriterAddress writer, int megabytes) throws SQLException {
-        try (Connection connection = AgentSession.open(socket(writer));
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.ANSWER_LIMIT);
                 Statement statement = connection.createStatement()) {
             statement.execute("ALTER SYSTEM SET max_wal_size = " + megabytes);
             statement.execute("SELECT pg_reload_conf()");
@@ -98,7 +98,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
 
     /** A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them. */
     void checkpoint(WriterAddress writer) throws SQLException {
-        try (Connection connection = AgentSession.open(socket(writer));
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT);
                 Statement statement = connection.createStatement()) {
             statement.execute("CHECKPOINT");
             statement.execute("""
@@ -116,7 +116,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
 
     /** Continues the WAL in the next segment. */
     void switchWalSegment(WriterAddress writer) throws SQLException {
-        try (Connection connection = AgentSession.open(socket(writer));
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT);
                 Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_switch_wal()");
         }
@@ -146,7 +146,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
 
     /** Cancels the statements with the given ids, then reads which statements run and which were executed. */
     Statements pollStatements(StatementWatch watch, WriterAddress writer, List<String> cancel) throws SQLException {
-        try (Connection connection = AgentSession.open(socket(writer))) {
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.ANSWER_LIMIT)) {
             connection.setNetworkTimeout(Runnable::run, (int) STATEMENTS_TIMEOUT.toMillis());
             Map<String, Boolean> cancelled = new HashMap<>();
             for (String id : cancel) {
@@ -183,12 +183,13 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
             boolean mayRunWorkers)
             throws IOException, SQLException {
         Path socket = socket(writer);
-        try (Connection connection = AgentSession.open(socket)) {
+        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
             if (repair) {
                 if (ManagedConfiguration.apply(connection, spec)) {
                     LOG.info("the owner's ability to log in was restored: database={}", spec.databaseId());
                 }
-                disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
+                disableRefusingLoginTriggers(
+                        spec, () -> AgentSession.open(socket, spec.databaseName(), "", AgentSession.ANSWER_LIMIT));
             }
             LoginReader.Batch batch =
                     LoginReader.read(connection, run.pgdata(spec), from, () -> roles.syncChanges(connection, socket));
@@ -201,7 +202,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
     void settle(GenerationSpec spec, WriterAddress writer, Runnable progress) throws IOException, SQLException {
         Path socket = socket(writer);
         StopPreparation.run(spec, socket, run.pgdata(spec), progress);
-        try (Connection connection = AgentSession.open(socket)) {
+        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
             ManagedConfiguration.apply(connection, spec);
         }
         disableRefusingLoginTriggers(spec, () -> ManagedConfiguration.connectToSettle(spec, socket));

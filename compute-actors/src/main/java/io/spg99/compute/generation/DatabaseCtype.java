@@ -64,7 +64,7 @@ final class DatabaseCtype {
 
     /** Changes the LC_CTYPE, or lets the owner do so. A failure does not prevent the start. Blocks. */
     static void renew(GenerationSpec spec, Path socket) {
-        try (Connection connection = AgentSession.open(socket, spec.databaseName(), OPTIONS)) {
+        try (Connection connection = AgentSession.open(socket, spec.databaseName(), OPTIONS, AgentSession.WORK_LIMIT)) {
             connection.setAutoCommit(false);
             try (Statement statement = connection.createStatement()) {
                 statement.execute(ClassPathText.read(DatabaseCtype.class, "ctype.sql"));

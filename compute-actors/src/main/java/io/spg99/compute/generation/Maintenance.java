@@ -7,9 +7,6 @@ import java.time.Duration;
 /** Runs a generation's {@link OverdueMaintenance}, while the database is idle or as a part of its stop. */
 final class Maintenance {
 
-    /** How long maintenance may keep an idle database awake. The rest waits for the next sleep. */
-    private static final Duration IDLE_LIMIT = Duration.ofMinutes(30);
-
     /** How long maintenance may prolong a stop. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(3);
 
@@ -28,7 +25,7 @@ final class Maintenance {
 
     void startWhileIdle() {
         if (context.canStart(Step.MAINTAIN)) {
-            start(Step.MAINTAIN, IDLE_LIMIT);
+            start(Step.MAINTAIN, OverdueMaintenance.LIMIT);
             context.timers().startTimerWithFixedDelay(Timer.REPORT_MAINTENANCE, REPORT_INTERVAL);
         }
     }

@@ -117,7 +117,7 @@ final class ManagedConfiguration {
     /** Every transaction holds a lock on its own virtual id, from before its first write to its end. Blocks. */
     static Set<String> runningTransactions(Path socket) throws IOException {
 
-        try (Connection connection = AgentSession.open(socket)) {
+        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
             connection.setNetworkTimeout(Runnable::run, SETTLE_LIMIT_MILLIS);
             return new HashSet<>(Statements.column(connection, RUNNING));
         } catch (SQLException e) {
@@ -127,7 +127,8 @@ final class ManagedConfiguration {
 
     /** Connects to the tenant's database, with time limits that suit a handoff, in which clients wait. */
     static Connection connectToSettle(GenerationSpec spec, Path socket) throws SQLException {
-        Connection connection = AgentSession.open(socket, spec.databaseName(), "-c lock_timeout=100");
+        Connection connection =
+                AgentSession.open(socket, spec.databaseName(), "-c lock_timeout=100", AgentSession.ANSWER_LIMIT);
         connection.setNetworkTimeout(Runnable::run, SETTLE_LIMIT_MILLIS);
         return connection;
     }

@@ -28,6 +28,9 @@ final class OverdueMaintenance {
     /** A server that does not answer a query of the catalog in this time is stopped without maintenance. */
     private static final Duration QUERY_LIMIT = Duration.ofSeconds(10);
 
+    /** How long maintenance may keep an idle database awake. The rest waits for the next sleep. */
+    static final Duration LIMIT = Duration.ofMinutes(30);
+
     private static final String OPTIONS = String.join(
             " ",
             // The backend ends, and releases its locks, this soon after the agent has closed the connection.
@@ -130,7 +133,7 @@ final class OverdueMaintenance {
     private static void execute(GenerationSpec spec, Path socket, String database, List<String> commands)
             throws IOException {
         int failed = 0;
-        try (QuietSession session = QuietSession.open(socket, database, OPTIONS)) {
+        try (QuietSession session = QuietSession.open(socket, database, OPTIONS, LIMIT)) {
             for (String command : commands) {
                 failed += session.execute(command) ? 0 : 1;
             }

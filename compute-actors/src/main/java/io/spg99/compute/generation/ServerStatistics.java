@@ -29,7 +29,7 @@ final class ServerStatistics {
     /** Blocks. */
     static GenerationEvent.Figures read(GenerationSpec spec, Path socket, ReadThroughFigures cache)
             throws SQLException {
-        try (Connection connection = AgentSession.open(socket)) {
+        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
             connection.setNetworkTimeout(Runnable::run, LIMIT_MILLIS);
             try (PreparedStatement query = connection.prepareStatement(QUERY)) {
                 query.setString(1, spec.databaseName());

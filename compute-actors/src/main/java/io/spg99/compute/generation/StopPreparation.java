@@ -55,7 +55,8 @@ final class StopPreparation {
     static void run(GenerationSpec spec, Path socket, Path pgdata, Runnable progress) throws SQLException {
         // The lock timeout lets the transactions of ended sessions roll back.
         String options = "-c lock_timeout=1000 -c client_min_messages=error";
-        try (Connection connection = AgentSession.open(socket, spec.databaseName(), options);
+        try (Connection connection =
+                        AgentSession.open(socket, spec.databaseName(), options, AgentSession.ANSWER_LIMIT);
                 Statement statement = connection.createStatement()) {
             connection.setNetworkTimeout(Runnable::run, (int) STATEMENT_LIMIT.toMillis());
             statement.execute(END_CLIENTS.formatted(0));

@@ -127,7 +127,7 @@ public final class WriterRules implements OwnerRules {
                 throws SQLException {
             MemoryLimit.killFirst(postmaster);
             groups.ifPresent(all -> all.limit(name, profile, postmaster));
-            try (Connection agent = AgentSession.open(socket)) {
+            try (Connection agent = AgentSession.open(socket, AgentSession.WORK_LIMIT)) {
                 ManagedConfiguration.apply(agent, database, role, locale);
                 LibraryParameters.grant(agent, chosen);
             }

@@ -1,5 +1,6 @@
 package io.spg99.compute.job;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
 import io.spg99.storage.file.ClassPathText;
 import java.io.IOException;
@@ -48,7 +49,8 @@ public final class CronExtension {
      */
     public static Optional<String> update(Path socket, String database) throws IOException {
         // Only a prepared transaction can hold a lock before the first client.
-        try (QuietSession session = QuietSession.open(socket, database, "-c lock_timeout=2s")) {
+        try (QuietSession session =
+                QuietSession.open(socket, database, "-c lock_timeout=2s", AgentSession.WORK_LIMIT)) {
             if (session.run(IS_OLD, 100).orThrow().isEmpty()) {
                 return Optional.empty();
             }

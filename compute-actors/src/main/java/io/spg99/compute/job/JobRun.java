@@ -1,5 +1,6 @@
 package io.spg99.compute.job;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,11 +117,12 @@ public final class JobRun {
             return new Outcome(Optional.of("42501"), "ERROR:  " + refusal.get(), clock.instant());
         }
         String options = "-c client_connection_check_interval=1000 -c cron.due_at=" + claim.dueAt();
-        try (QuietSession session = QuietSession.open(socket, database, claim.role(), "pg_cron", options)) {
+        try (QuietSession session =
+                QuietSession.open(socket, database, claim.role(), "pg_cron", options, AgentSession.WORK_LIMIT)) {
             pid = session.pid();
             return withdrawn
                     ? Outcome.stopped(clock.instant())
-                    : outcomeOf(session.run(claim.command(), 0), clock.instant());
+                    : outcomeOf(session.runUntilInterrupted(claim.command(), 0), clock.instant());
         } catch (QuietSession.Refusal e) {
             return Outcome.failed(e.error(), clock.instant());
         } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.spg99.compute.job;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.spg99.compute.log.ShownText;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
@@ -125,7 +126,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
         if (isOfPlatform(role)) {
             throw new IOException("pg_cron belongs to a role of the platform");
         }
-        return QuietSession.open(socket, database, role, "pg_cron scheduler", OPTIONS);
+        return QuietSession.open(socket, database, role, "pg_cron scheduler", OPTIONS, AgentSession.WORK_LIMIT);
     }
 
     private static boolean isOfPlatform(String role) {

@@ -40,9 +40,10 @@ public record OlderWal(
     /** Lets the waiting consumers continue. Blocks, and can be repeated after a failure. */
     public void provide() throws IOException, SQLException {
         Path incoming = pgdata.resolve("spg99_older_wal");
-        try (Connection connection = AgentSession.open(writer.socket().orElseThrow())) {
+        try (Connection connection = AgentSession.open(writer.socket().orElseThrow(), AgentSession.ANSWER_LIMIT)) {
             SlotSession session = new SlotSession(connection);
             session.lock(SlotRequest.FETCH_WAL);
+            connection.setNetworkTimeout(Runnable::run, (int) AgentSession.WORK_LIMIT.toMillis());
             user.createPrivateDirectory(incoming);
             List<SlotState> slots = session.stored();
             Lsn from = slots.stream().map(SlotState::restart).reduce(recoveryEnd, Lsn::min);

@@ -50,9 +50,9 @@ public final class SlotStore {
         this.limits = limits;
     }
 
-    /** Stores the slots that have changed or progressed. Like any commit, it waits as long as the quorum is missing. */
+    /** Stores the slots that have changed or progressed. It fails if the quorum is missing for too long. */
     public SlotReport storeProgress() throws IOException, SQLException {
-        return round(Duration.ZERO, false);
+        return round(AgentSession.ANSWER_LIMIT, false);
     }
 
     /** Stores the exact positions, because the writer is about to end. */

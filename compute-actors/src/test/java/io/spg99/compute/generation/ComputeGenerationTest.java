@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -68,7 +69,7 @@ class ComputeGenerationTest {
         TestDatabase.Run generation = database.start(2);
         Path socket = generation.configured().writer().socket().orElseThrow();
         // A tenant does not see what kind of process another role's is.
-        try (Connection agent = AgentSession.open(socket)) {
+        try (Connection agent = AgentSession.open(socket, HANG)) {
             String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'autovacuum launcher'";
             String configured = ask(agent, "SELECT pg_conf_load_time()");
             assertEquals("on", ask(agent, "SHOW autovacuum"));
@@ -116,7 +117,7 @@ class ComputeGenerationTest {
 
         TestDatabase.Run generation = database.start(2, node);
         try (Connection agent =
-                AgentSession.open(generation.configured().writer().socket().orElseThrow())) {
+                AgentSession.open(generation.configured().writer().socket().orElseThrow(), HANG)) {
             String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'autovacuum launcher'";
             await().until(node.deferredTasks()::hasWaiters);
             assertEquals("0", ask(agent, launchers));

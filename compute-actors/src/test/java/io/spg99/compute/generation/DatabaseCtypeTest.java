@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -147,7 +148,7 @@ class DatabaseCtypeTest {
     private void makeOld(String statements) throws Exception {
         TestDatabase.Run first = database.start(2);
         WriterAddress writer = first.configured().writer();
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow())) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), HANG)) {
             run(agent, "UPDATE pg_database SET datctype = 'C' WHERE datname = 'app'");
         }
         try (Connection owner = TestClients.connect(writer, database.platform.gateway(), "app", "tnt_test")) {

@@ -170,7 +170,7 @@ class LoginSyncTest {
                 .getLast();
         assertTrue(first.subscribed());
         // A process that was started before this connection would be listed.
-        try (Connection later = AgentSession.open(socket)) {
+        try (Connection later = AgentSession.open(socket, HANG)) {
             assertEquals("0", TestClients.ask(later, launchers));
         }
 
@@ -319,7 +319,7 @@ class LoginSyncTest {
         var writer = generation.configured().writer();
         owner = database.connect(writer);
         socket = writer.socket().orElseThrow();
-        agent = AgentSession.open(socket);
+        agent = AgentSession.open(socket, HANG);
         return writer;
     }
 

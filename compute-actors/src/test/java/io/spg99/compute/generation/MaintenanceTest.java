@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -88,7 +89,7 @@ class MaintenanceTest {
     @Test
     void givenATableWhoseCountsWereLost_whenMaintained_thenItIsAnalyzedOnce() throws Exception {
         write("CREATE TABLE loaded AS SELECT generate_series(1, 10000) AS n; CREATE TABLE empty (n int)");
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "")) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "", HANG)) {
             run(agent, "SELECT pg_stat_reset()");
         }
 

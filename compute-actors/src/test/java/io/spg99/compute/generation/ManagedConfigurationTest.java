@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -119,7 +120,7 @@ class ManagedConfigurationTest {
     void givenTheConfigurationOfAnEarlierRelease_whenTheDatabaseWakes_thenItsOwnerGetsCreatedbOnce() throws Exception {
         TestDatabase.Run first = database.start(2);
         WriterAddress writer = first.configured().writer();
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow())) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), HANG)) {
             run(agent, "ALTER ROLE tnt_test NOCREATEDB");
         }
         // A clean stop would apply the configuration.

@@ -195,7 +195,7 @@ class OwnerTest {
                     CREATE EVENT TRIGGER at_login ON login EXECUTE FUNCTION public.spy();
                     RESET search_path""");
             run(owner, "CREATE EXTENSION dblink; CREATE EXTENSION hstore; DROP EXTENSION hstore; CREATE SEQUENCE s");
-            try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), "app", "")) {
+            try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), "app", "", HANG)) {
                 run(agent, "CREATE TABLE public.of_the_agent (); DROP TABLE public.of_the_agent");
             }
             database.connect(writer).close();
@@ -286,7 +286,7 @@ class OwnerTest {
 
         TestDatabase.Run next = database.start(3);
         try (Connection agent =
-                AgentSession.open(next.configured().writer().socket().orElseThrow(), "app", "")) {
+                AgentSession.open(next.configured().writer().socket().orElseThrow(), "app", "", HANG)) {
             assertEquals("O", ask(agent, "SELECT evtenabled FROM pg_event_trigger"));
             assertEquals("1", ask(agent, "SELECT datconnlimit FROM pg_database WHERE datname = 'app'"));
         }
@@ -318,7 +318,7 @@ class OwnerTest {
         }
         assertThrows(SQLException.class, () -> database.connect(writer).close());
         // A session that gets as far as the login trigger.
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow())) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), HANG)) {
             run(
                     agent,
                     "ALTER DATABASE app CONNECTION LIMIT -1; GRANT CONNECT ON DATABASE app TO tnt_test;"

@@ -58,7 +58,7 @@ class PreloadTest {
         assertFalse(GenerationSpec.hasLibraries(database.known, List.of("auto_explain")));
         assertFalse(GenerationSpec.isLogical(database.known));
         try (Connection owner = database.connect(writer);
-                Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "")) {
+                Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "", HANG)) {
             String loaded = ask(owner, "SHOW shared_preload_libraries");
             assertTrue(loaded.matches("\"[^,]*spg99_guard[^,]*, \"auto_explain\", \"pg_prewarm\", .*"), loaded);
             assertEquals("0", ask(agent, "SELECT count(*) FROM pg_stat_activity WHERE backend_type ~ 'prewarm'"));

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -126,7 +127,7 @@ class RestoreTest {
     @Test
     void givenAStoredParameterThatTurnsOutToBeASuperusers_thenItIsIgnored() throws Exception {
         run(owner, "CREATE USER early");
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow())) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), HANG)) {
             run(agent, "ALTER ROLE early SET plpgsql.variable_conflict = use_column");
             run(agent, "ALTER ROLE early SET plpgsql.print_strict_params = on");
         }

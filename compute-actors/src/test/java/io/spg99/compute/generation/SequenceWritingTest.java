@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,7 +34,7 @@ class SequenceWritingTest {
         TestDatabase.Run generation = database.start(2);
         WriterAddress writer = generation.configured().writer();
         try (Connection owner = database.connect(writer);
-                Connection agent = AgentSession.open(writer.socket().orElseThrow(), "app", "")) {
+                Connection agent = AgentSession.open(writer.socket().orElseThrow(), "app", "", HANG)) {
             SequenceValues values = new SequenceValues(agent, Path.of(ask(agent, "SHOW data_directory")));
             run(owner, "CREATE SEQUENCE kept");
             for (String change : List.of(

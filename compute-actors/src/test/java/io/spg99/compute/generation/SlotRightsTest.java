@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -112,7 +113,7 @@ class SlotRightsTest {
     @Test
     void givenAnExpressionThatDropsTheKeeper_whenThePlatformAnalyzes_thenItIsRefused() throws Exception {
         try (Connection owner = database.connect(writer);
-                Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "")) {
+                Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "", HANG)) {
             run(owner, """
                     CREATE FUNCTION drops(int) RETURNS text IMMUTABLE LANGUAGE plpgsql
                         AS $$ BEGIN RETURN pg_drop_replication_slot('spg99_keeper')::text; END $$;

@@ -179,7 +179,7 @@ class WriteLimitsTest {
         for (String sql : List.of("VACUUM (ANALYZE, PARALLEL 2) t", "VACUUM FULL t", "TRUNCATE t", "DROP TABLE t")) {
             run(session, sql);
         }
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "")) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "", HANG)) {
             run(agent, "CREATE TABLE test.agents AS SELECT generate_series(1, 10000)");
         }
     }
@@ -289,7 +289,7 @@ class WriteLimitsTest {
         Path pace = lagging.run.resolve(lagging.id).resolve("2").resolve(PaceFile.NAME);
         try (Connection bulk = lagging.connect(address);
                 Connection small = lagging.connect(address);
-                Connection agent = AgentSession.open(address.socket().orElseThrow())) {
+                Connection agent = AgentSession.open(address.socket().orElseThrow(), HANG)) {
             run(bulk, "CREATE TABLE t (id int, body text) WITH (autovacuum_enabled = off)");
             // Without a new snapshot, several times the bound is written without a wait.
             for (int i = 0; i < 2; i++) {
@@ -347,7 +347,7 @@ class WriteLimitsTest {
                 new GenerationCommand.SnapshotPublished(lagging.base.end(), Optional.of(new ReplayCost(0, 10))));
         try (Connection small = lagging.connect(address);
                 Connection reader = lagging.connect(address);
-                Connection agent = AgentSession.open(address.socket().orElseThrow())) {
+                Connection agent = AgentSession.open(address.socket().orElseThrow(), HANG)) {
             run(small, "CREATE TABLE t AS SELECT '' AS body");
             run(small, "CREATE TABLE dead WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 200000)");
             run(small, "DELETE FROM dead");
@@ -417,7 +417,7 @@ class WriteLimitsTest {
         Lsn gapEnd = spaced.base.end().plus(9 << 20);
         String checkpointed = "SELECT checkpoint_lsn > '%s' FROM pg_control_checkpoint()".formatted(gapEnd);
         try (Connection agent =
-                AgentSession.open(running.configured().writer().socket().orElseThrow())) {
+                AgentSession.open(running.configured().writer().socket().orElseThrow(), HANG)) {
             String ofProfile = ask(agent, size);
             // The agent has no reason for a checkpoint here.
             await(() -> {

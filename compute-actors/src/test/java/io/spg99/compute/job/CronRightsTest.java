@@ -2,6 +2,7 @@ package io.spg99.compute.job;
 
 import static io.spg99.compute.job.CronServer.SUPERUSER;
 import static io.spg99.compute.job.CronServer.TENANT;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.agent.QuietSession;
@@ -104,7 +105,7 @@ class CronRightsTest {
     }
 
     private static QuietSession open(Path socket, String database) throws IOException {
-        return QuietSession.open(socket, database, SUPERUSER, "test", "");
+        return QuietSession.open(socket, database, SUPERUSER, "test", "", HANG);
     }
 
     /** Returns the kind of statement, and whether it was allowed. */

@@ -1,5 +1,6 @@
 package io.spg99.compute.job;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.agent.QuietSession;
@@ -76,7 +77,7 @@ final class CronServer implements AutoCloseable {
 
     /** Returns the rows in lines, with bars between the columns, or else the first line of the error. */
     String query(String database, String role, String sql) throws IOException {
-        try (QuietSession session = QuietSession.open(socket, database, role, "test", "-c timezone=UTC")) {
+        try (QuietSession session = QuietSession.open(socket, database, role, "test", "-c timezone=UTC", HANG)) {
             QuietSession.Result result = session.run(sql, 1 << 24);
             return result.error()
                     .map(error -> error.sqlState() + " "

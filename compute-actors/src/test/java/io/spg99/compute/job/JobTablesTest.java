@@ -2,6 +2,7 @@ package io.spg99.compute.job;
 
 import static io.spg99.compute.job.CronServer.SUPERUSER;
 import static io.spg99.compute.job.CronServer.TENANT;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -244,7 +245,7 @@ class JobTablesTest {
         sql("SELECT cron.schedule('* * * * *', 'SELECT')");
         poll();
         claimAt("00:01:00");
-        try (QuietSession user = QuietSession.open(server.socket, database, TENANT, "test", "")) {
+        try (QuietSession user = QuietSession.open(server.socket, database, TENANT, "test", "", HANG)) {
             user.run("BEGIN; DELETE FROM cron.job_run_details", 0).orThrow();
             finishRuns();
             assertEquals(List.of(at("00:02:00")), runAt("00:02:00"));

@@ -1,5 +1,7 @@
 package io.spg99.tests.fault;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.tests.Limits;
 import java.nio.file.Path;
@@ -26,7 +28,7 @@ final class ReadSession implements AutoCloseable {
 
         /** Connects as superuser, without the Gateway. */
         Connection connect(String database) throws SQLException {
-            return AgentSession.open(socket, database, "-c lock_timeout=5s -c search_path=public");
+            return AgentSession.open(socket, database, "-c lock_timeout=5s -c search_path=public", HANG);
         }
     }
 

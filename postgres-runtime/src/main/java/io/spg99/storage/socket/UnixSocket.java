@@ -9,7 +9,6 @@ import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedChannelException;
@@ -19,10 +18,11 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 
 /**
- * A Unix socket as PgJDBC uses sockets: blocking streams for one thread, with read timeouts and {@code available()}.
+ * A Unix socket as PgJDBC uses sockets: blocking streams for one thread, with timeouts and {@code available()}.
  * {@link #close} may come from any thread and ends what blocks; so does an interrupt. Options that only TCP has are
  * accepted and ignored.
  */
@@ -59,6 +59,9 @@ public final class UnixSocket extends Socket {
     /** In bytes. Linux and PostgreSQL allow 107, but the JDK refuses a path of that length. */
     private static final int PATH_LIMIT = 106;
 
+    /** For a caller that names no limit. */
+    private static final Duration CONNECT_LIMIT = Duration.ofSeconds(30);
+
     private final Path path;
     private final SocketChannel channel;
 
@@ -67,6 +70,9 @@ public final class UnixSocket extends Socket {
 
     private final ByteBuffer ahead = ByteBuffer.allocate(BUFFER).flip();
     private volatile int timeoutMillis;
+
+    /** The last read timeout but {@link #PROBE_MILLIS}. A server that reads nothing is as silent as one that sends nothing. */
+    private volatile int writeLimitMillis;
 
     /** @param path of the server's socket, which {@link #connect} connects to whatever address it is given */
     public UnixSocket(Path path) throws IOException {
@@ -82,7 +88,8 @@ public final class UnixSocket extends Socket {
 
     @Override
     public void connect(SocketAddress ignored, int connectTimeoutMillis) throws IOException {
-        channel.connect(UnixDomainSocketAddress.of(path));
+        ChannelLimit.connect(
+                channel, path, connectTimeoutMillis > 0 ? Duration.ofMillis(connectTimeoutMillis) : CONNECT_LIMIT);
         channel.configureBlocking(false);
     }
 
@@ -144,7 +151,7 @@ public final class UnixSocket extends Socket {
                 ByteBuffer from = ByteBuffer.wrap(bytes, offset, length);
                 while (from.hasRemaining()) {
                     if (channel.write(from) == 0) {
-                        await(SelectionKey.OP_WRITE, 0);
+                        await(SelectionKey.OP_WRITE, writeLimitMillis);
                     }
                 }
             }
@@ -196,6 +203,9 @@ public final class UnixSocket extends Socket {
     @Override
     public void setSoTimeout(int millis) {
         timeoutMillis = millis;
+        if (millis != PROBE_MILLIS) {
+            writeLimitMillis = millis;
+        }
     }
 
     @Override

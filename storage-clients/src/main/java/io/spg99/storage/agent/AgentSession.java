@@ -28,6 +28,12 @@ public final class AgentSession {
 
     public static final String APPLICATION = "spg99-agent";
 
+    /** The limit of a login or a short statement. It is longer than any delay that a busy machine causes. */
+    public static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+
+    /** The limit of a statement whose time depends on the data, such as a checkpoint. */
+    public static final Duration WORK_LIMIT = Duration.ofMinutes(10);
+
     /** Event triggers would run the owner's functions with a superuser's rights; libraries may be missing; the rest ends or hinders sessions. */
     private static final String OWN_SETTINGS = String.join(
             " ",
@@ -42,6 +48,9 @@ public final class AgentSession {
             "-c lock_timeout=0",
             "-c idle_session_timeout=0",
             "-c idle_in_transaction_session_timeout=0",
+            // A backend that waits for a lock ends after the agent has closed its session, so repetitions do not pile
+            // up.
+            "-c client_connection_check_interval=1000",
             "-c default_transaction_read_only=off",
             "-c default_transaction_deferrable=off",
             "-c default_transaction_isolation=read\\ committed",
@@ -56,19 +65,21 @@ public final class AgentSession {
 
     private AgentSession() {}
 
-    /** To a database of its own. */
+    /** @deprecated Name a limit. This form has {@link #WORK_LIMIT}. */
+    @Deprecated
     public static Connection open(Path socket) throws SQLException {
-        return open(socket, DATABASE, "");
+        return open(socket, DATABASE, "", WORK_LIMIT);
     }
 
-    /** The same, for somebody who does not wait longer than {@code limit} for any answer. */
+    /** Opens a session in the agent's own database. */
     public static Connection open(Path socket, Duration limit) throws SQLException {
         return open(socket, DATABASE, "", limit);
     }
 
-    /** @param options more settings, each with {@code -c} */
+    /** @deprecated Name a limit. This form has {@link #WORK_LIMIT}. */
+    @Deprecated
     public static Connection open(Path socket, String database, String options) throws SQLException {
-        return open(socket, database, options, Duration.ZERO);
+        return open(socket, database, options, WORK_LIMIT);
     }
 
     /** The value of the startup parameter {@code options}: the agent's own settings, and then {@code more}. */
@@ -76,6 +87,10 @@ public final class AgentSession {
         return OWN_SETTINGS + " " + more;
     }
 
+    /**
+     * @param options more settings, each with {@code -c}
+     * @param limit of the login and of each answer, after which the session is closed. Zero means {@link #WORK_LIMIT}
+     */
     public static Connection open(Path socket, String database, String options, Duration limit) throws SQLException {
         Properties properties = new Properties();
         properties.setProperty("user", SUPERUSER);
@@ -89,12 +104,19 @@ public final class AgentSession {
         properties.setProperty("assumeMinServerVersion", "17");
         properties.setProperty("preferQueryMode", "simple");
         properties.setProperty("options", settings(options));
-        properties.setProperty("socketTimeout", String.valueOf(limit.toSeconds()));
+        properties.setProperty("connectTimeout", seconds(limit));
+        properties.setProperty("socketTimeout", seconds(limit));
         String name = URLEncoder.encode(database, StandardCharsets.UTF_8);
         Connection connection = new Driver().connect("jdbc:postgresql://localhost/" + name, properties);
         if (connection == null) {
             throw new SQLException("PgJDBC does not know its own URL");
         }
         return connection;
+    }
+
+    /** Rounds up, because PgJDBC takes 0 for no limit. It keeps the milliseconds in an int. */
+    private static String seconds(Duration limit) {
+        long seconds = (limit.isZero() ? WORK_LIMIT : limit).plusMillis(999).toSeconds();
+        return String.valueOf(Math.clamp(seconds, 1, Integer.MAX_VALUE / 1000));
     }
 }

@@ -2,15 +2,17 @@ package io.spg99.storage.agent;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.storage.socket.ChannelLimit;
 import io.spg99.storage.socket.SocketSecret;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
+import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +23,7 @@ import java.util.Optional;
  * A session over a server's Unix socket that discards most of what the server sends. A tenant's code can return rows and
  * raise notices of any size and number, which PgJDBC would keep in memory.
  *
- * <p>Every method blocks without a limit. An interrupt closes the connection.
+ * <p>Every method blocks. The session's limit or an interrupt closes the connection.
  */
 public final class QuietSession implements AutoCloseable {
 
@@ -72,12 +74,27 @@ public final class QuietSession implements AutoCloseable {
     private final SocketChannel channel;
     private final DataInputStream in;
     private final String secret;
+    private final Duration limit;
     private int pid;
 
-    private QuietSession(SocketChannel channel, String secret) {
-        this.channel = channel;
+    private QuietSession(String secret, Duration limit) throws IOException {
+        this.channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         this.secret = secret;
+        this.limit = limit;
         this.in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
+    }
+
+    /** @deprecated Name a limit. This form has {@link AgentSession#WORK_LIMIT}. */
+    @Deprecated
+    public static QuietSession open(Path socket, String database, String options) throws IOException {
+        return open(socket, database, options, AgentSession.WORK_LIMIT);
+    }
+
+    /** @deprecated Name a limit. This form has {@link AgentSession#WORK_LIMIT}. */
+    @Deprecated
+    public static QuietSession open(Path socket, String database, String role, String application, String options)
+            throws IOException {
+        return open(socket, database, role, application, options, AgentSession.WORK_LIMIT);
     }
 
     /**
@@ -85,17 +102,24 @@ public final class QuietSession implements AutoCloseable {
      *
      * @param options more settings, each with {@code -c}
      */
-    public static QuietSession open(Path socket, String database, String options) throws IOException {
-        return open(socket, database, AgentSession.SUPERUSER, AgentSession.APPLICATION, AgentSession.settings(options));
+    public static QuietSession open(Path socket, String database, String options, Duration limit) throws IOException {
+        return open(
+                socket,
+                database,
+                AgentSession.SUPERUSER,
+                AgentSession.APPLICATION,
+                AgentSession.settings(options),
+                limit);
     }
 
-    public static QuietSession open(Path socket, String database, String role, String application, String options)
+    /** @param limit of the login and of each command */
+    public static QuietSession open(
+            Path socket, String database, String role, String application, String options, Duration limit)
             throws IOException {
         if (role.indexOf(0) >= 0) {
             throw new IOException("the name of a role cannot have a zero byte");
         }
-        String secret = SocketSecret.of(socket);
-        QuietSession session = new QuietSession(SocketChannel.open(UnixDomainSocketAddress.of(socket)), secret);
+        QuietSession session = new QuietSession(SocketSecret.of(socket), limit);
         try {
             byte[] parameters = terminated(String.join(
                     "\0",
@@ -105,11 +129,14 @@ public final class QuietSession implements AutoCloseable {
                     "client_encoding\0UTF8",
                     "options\0" + options + "\0"));
             int length = 2 * Integer.BYTES + parameters.length;
-            session.send(ByteBuffer.allocate(length)
-                    .putInt(length)
-                    .putInt(PROTOCOL_3_0)
-                    .put(parameters));
-            session.awaitReady(0).orThrow();
+            ChannelLimit.connect(session.channel, socket, limit);
+            ChannelLimit.call(session.channel, limit, () -> {
+                session.send(ByteBuffer.allocate(length)
+                        .putInt(length)
+                        .putInt(PROTOCOL_3_0)
+                        .put(parameters));
+                return session.awaitReady(0).orThrow();
+            });
             return session;
         } catch (IOException e) {
             session.close();
@@ -129,6 +156,11 @@ public final class QuietSession implements AutoCloseable {
 
     /** @param keptBytes rows beyond this size are discarded */
     public Result run(String command, int keptBytes) throws IOException {
+        return ChannelLimit.call(channel, limit, () -> runUntilInterrupted(command, keptBytes));
+    }
+
+    /** Runs a tenant's own command, which may take any time, as that of a client may. */
+    public Result runUntilInterrupted(String command, int keptBytes) throws IOException {
         send('Q', command);
         return awaitReady(keptBytes);
     }

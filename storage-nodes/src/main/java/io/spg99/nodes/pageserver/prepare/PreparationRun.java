@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.prepare;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.OwnerRules;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -89,7 +90,8 @@ public final class PreparationRun {
         FileStore disk = Files.getFileStore(pgdata);
         Future<?> work = Blocking.run(threads, () -> {
             rules.apply(postmaster, socket, database, request.role(), request.locale());
-            try (PrivateDatabase opened = new PrivateDatabase(socket, database)) {
+            // The check below comes first, because its message names the limit.
+            try (PrivateDatabase opened = new PrivateDatabase(socket, database, limit.plus(AgentSession.WORK_LIMIT))) {
                 if (request.maxStorageBytes() > 0) {
                     storage = Optional.of(StorageLimit.of(request.maxStorageBytes(), opened, pgdata));
                 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -33,17 +34,20 @@ final class PrivateDatabase implements AutoCloseable {
 
     private final Path socket;
     private final String name;
+    private final Duration limit;
     private final Connection superuser;
 
-    PrivateDatabase(Path socket, String name) throws SQLException {
+    /** @param limit of each login and each statement */
+    PrivateDatabase(Path socket, String name, Duration limit) throws SQLException {
         this.socket = socket;
         this.name = name;
-        this.superuser = AgentSession.open(socket, name, "");
+        this.limit = limit;
+        this.superuser = AgentSession.open(socket, name, "", limit);
     }
 
     /** Returns when the session's process has finished. */
     void runAs(String role, String options, Work work) throws IOException, SQLException {
-        try (TenantSession session = TenantSession.open(socket, name, role, options)) {
+        try (TenantSession session = TenantSession.open(socket, name, role, options, limit)) {
             work.run(session);
         }
         execute(AWAIT_OTHER_SESSIONS);

@@ -5,14 +5,16 @@ import io.netty.buffer.Unpooled;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.socket.ChannelLimit;
 import io.spg99.storage.socket.SocketSecret;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
+import java.net.StandardProtocolFamily;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -34,18 +36,23 @@ final class TenantSession implements AutoCloseable {
     private final SocketChannel channel;
     private final DataInputStream in;
     private final String secret;
+    private final Duration limit;
     private boolean inTransaction;
 
-    private TenantSession(SocketChannel channel, String secret) {
+    private TenantSession(String secret, Duration limit) throws IOException {
         this.secret = secret;
-        this.channel = channel;
+        this.limit = limit;
+        this.channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         this.in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
     }
 
-    /** @param options more settings, each with {@code -c} */
-    static TenantSession open(Path socket, String database, String role, String options) throws IOException {
-        TenantSession session =
-                new TenantSession(SocketChannel.open(UnixDomainSocketAddress.of(socket)), SocketSecret.of(socket));
+    /**
+     * @param options more settings, each with {@code -c}
+     * @param limit of the login and of each statement
+     */
+    static TenantSession open(Path socket, String database, String role, String options, Duration limit)
+            throws IOException {
+        TenantSession session = new TenantSession(SocketSecret.of(socket), limit);
         try {
             Map<String, String> login = Map.of(
                     "user",
@@ -56,8 +63,8 @@ final class TenantSession implements AutoCloseable {
                     OPTIONS + options,
                     "application_name",
                     "spg99-prepare");
-            session.send(out -> ClientMessages.startup(out, login));
-            Optional<StatementError> error = session.awaitReady();
+            ChannelLimit.connect(session.channel, socket, limit);
+            Optional<StatementError> error = session.exchange(out -> ClientMessages.startup(out, login));
             if (error.isPresent()) {
                 throw error.get().refusal("the login for the preparation has failed", "");
             }
@@ -70,8 +77,7 @@ final class TenantSession implements AutoCloseable {
 
     /** Returns the statement's error, if it has failed. */
     Optional<StatementError> attempt(String sql) throws IOException {
-        send(out -> ClientMessages.query(out, sql));
-        return awaitReady();
+        return exchange(out -> ClientMessages.query(out, sql));
     }
 
     /** @param failure begins the message for the user if the statement fails */
@@ -84,6 +90,13 @@ final class TenantSession implements AutoCloseable {
 
     boolean isInTransaction() {
         return inTransaction;
+    }
+
+    private Optional<StatementError> exchange(Consumer<ByteBuf> message) throws IOException {
+        return ChannelLimit.call(channel, limit, () -> {
+            send(message);
+            return awaitReady();
+        });
     }
 
     private void send(Consumer<ByteBuf> message) throws IOException {

@@ -189,6 +189,7 @@ class ArchitectureTest {
             "replica",
             "status",
             "writer",
+            "progress",
             "standby",
             "capacity",
             "job",

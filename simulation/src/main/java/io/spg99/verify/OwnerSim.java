@@ -120,6 +120,8 @@ final class OwnerSim implements Owner {
                         running.kill();
                     }
                 });
+            case QuorumEvent.Missing missing -> {}
+            case QuorumEvent.Surveyed surveyed -> {}
             case QuorumEvent.Waiting waiting -> {
                 if (waiting.reason().isPresent()) {
                     world.coverage().count(Visited.WAITS_FOR_A_SNAPSHOT);

@@ -10,6 +10,7 @@ import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.compute.generation.Placement;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.database.Evacuation;
 import io.spg99.lifecycle.database.NodeStates;
 import io.spg99.lifecycle.database.ShardedDatabases;
@@ -22,6 +23,7 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -59,11 +61,17 @@ final class DatabaseMoves implements GenerationHost.Listener {
         this.states = new NodeStates(
                 node.resources().storage().builds()::names,
                 Optional.of(compute.memory()),
-                (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build));
+                (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build),
+                member -> hasRole(Cluster.get(node.system()), member, Format.V14.role()));
         this.placement = new Placement(here, states, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
+    }
+
+    static boolean hasRole(Cluster cluster, Address node, String role) {
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .anyMatch(member -> member.address().equals(node) && member.hasRole(role));
     }
 
     private static Optional<String> zoneOf(Cluster cluster, Optional<Address> member) {

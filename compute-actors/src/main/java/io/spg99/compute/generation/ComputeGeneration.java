@@ -59,7 +59,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * </pre>
  *
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
- * own state: {@link ServerMemory} throughout; {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
+ * own state: {@link ServerMemory} throughout; {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor}, {@link CommitProbes},
  * {@link StatementPoller}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link JobRunner},
  * {@link DeferredTasks} and {@link Maintenance} while it serves; {@link Shutdown} at its end.
  */
@@ -84,6 +84,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Admission admission;
     private final ServerMemory memory;
     private final ServerMonitor monitor;
+    private final CommitProbes probes;
     private final StatementPoller statements;
     private final LoginSync logins;
     private final JobRunner jobs;
@@ -147,6 +148,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.admission = new Admission(shared);
         this.monitor =
                 new ServerMonitor(shared, server, context.getSystem().settings().config());
+        this.probes = new CommitProbes(shared, server);
         this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
         this.jobs = new JobRunner(shared, server);
@@ -201,6 +203,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
             case GenerationCommand.Attend attend -> monitor.sampleOften();
             case GenerationCommand.Look look -> monitor.probe();
+            case GenerationCommand.Probe probe -> probes.onRequest();
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
             case GenerationCommand.LoginsSaved saved -> logins.onSaved(saved);
@@ -287,7 +290,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FILES -> startup.recordPhase("files", took);
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
-            case PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE -> {}
+            case PROBE_COMMITS -> probes.onEnded();
+            case PROBE, REPORT_PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE -> {}
             case KEEP_SNAPSHOT -> standby.follower().usage().ifPresent(memory::onSampled);
             case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
@@ -318,7 +322,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         switch (step) {
             case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE, WRITE_LIMITS ->
                 onFatalStepFailed(step, reason);
-            case SAMPLE, MEASURE -> {} // The next timer or request tries again.
+            case SAMPLE, MEASURE, PROBE_COMMITS, REPORT_PROBE -> {} // The next timer or request tries again.
             case POLL_REPLAY, KEEP_SNAPSHOT -> onUpkeepFailed(step, reason);
             case CHECKPOINT -> monitor.onCheckpointFailed();
             case SET_MAX_WAL_SIZE -> monitor.onMaxWalSizeFailed();

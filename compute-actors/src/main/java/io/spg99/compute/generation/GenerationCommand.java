@@ -87,8 +87,16 @@ public sealed interface GenerationCommand extends ComputeMessage {
      */
     record LastUsed(Optional<Instant> when) implements GenerationCommand {}
 
-    /** Probe the server, which has left a request unanswered. If the probe times out, it is ended. No answer. */
+    /** Log in to the server, and end it if that times out. It replaces {@link Probe} beside format 13. No answer. */
     enum Look implements GenerationCommand {
+        INSTANCE
+    }
+
+    /**
+     * Prove that the writer could commit. It needs format 14. Answer: {@link GenerationEvent.Probed} when the probe has
+     * passed, and at once if an earlier probe is still running.
+     */
+    enum Probe implements GenerationCommand {
         INSTANCE
     }
 

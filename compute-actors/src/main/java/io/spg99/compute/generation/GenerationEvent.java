@@ -101,6 +101,25 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /** The checkpoint of {@link GenerationCommand.Checkpoint} has ended or failed. */
     record Checkpointed(int generation) implements GenerationEvent {}
 
+    /**
+     * Answers {@link GenerationCommand.Probe}.
+     *
+     * @param stage          what the probe is waiting for
+     * @param wantsCpu       whether a process of the server is running or waits for a CPU
+     * @param waitsForBlocks whether a process waits for the Pageserver or object storage
+     */
+    record Probed(int generation, Stage stage, boolean wantsCpu, boolean waitsForBlocks) implements GenerationEvent {
+
+        /** The stages in their order. */
+        public enum Stage {
+            LOGIN,
+            DISK,
+            FLUSH,
+            SAFEKEEPERS,
+            PASSED
+        }
+    }
+
     /** The work of {@link GenerationCommand.Maintain} has ended, whether or not it is complete. */
     record Maintained(int generation) implements GenerationEvent {}
 
@@ -115,6 +134,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *     not send it
      * @param recovery the estimated time of a recovery; an earlier release does not send it
      * @param checkpoint where the last checkpoint record begins; an earlier release does not send it
+     * @param checkpointHangs whether the agent's checkpoint has been running for far too long
      */
     record Load(
             int generation,
@@ -124,8 +144,22 @@ public sealed interface GenerationEvent extends ComputeMessage {
             long evicted,
             boolean wantsSnapshot,
             Optional<Duration> recovery,
-            Optional<Lsn> checkpoint)
+            Optional<Lsn> checkpoint,
+            boolean checkpointHangs)
             implements GenerationEvent {
+
+        public Load(
+                int generation,
+                Duration cpu,
+                long memory,
+                long misses,
+                long evicted,
+                boolean wantsSnapshot,
+                Optional<Duration> recovery,
+                Optional<Lsn> checkpoint) {
+            this(generation, cpu, memory, misses, evicted, wantsSnapshot, recovery, checkpoint, false);
+        }
+
         public Load(
                 int generation,
                 Duration cpu,

@@ -270,4 +270,9 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
                 start,
                 recovery.end());
     }
+
+    /** Whether a process of the server waits for the Pageserver or object storage. Does not block. */
+    boolean waitsForBlocks(GenerationSpec spec) {
+        return images.waitsForBlocks(run.pgdata(spec));
+    }
 }

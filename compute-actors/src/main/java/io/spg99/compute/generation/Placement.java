@@ -4,6 +4,8 @@ import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.RoomHints.Fit;
 import io.spg99.compute.image.ImageKeys;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -42,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A database's standby goes to the best {@link StandbySite} that has memory for it. If standbys fail there again and
  * again, the other nodes have their turn.
  *
+ * <p>After a writer has hung on a node, the database's servers stay away from that node for a while.
+ *
  * <p>Only nodes that have the timeline's PostgreSQL build are used. One that takes no generations, for example because
  * it is drained, is used only if the database could not run otherwise. Such a node's drain does not finish, and a
  * database begins no move while {@link #hasOpenNode} is false.
@@ -51,6 +55,8 @@ public final class Placement
 
     /** A single failure may be chance, and a local retry is the fastest. */
     private static final int FAILURES_HERE = 2;
+
+    private static final Duration AVOID_TIME = Duration.ofMinutes(10);
 
     /** @param host empty: here */
     private record Place(Optional<ActorRef<GenerationHost.Begin>> host) {
@@ -81,6 +87,9 @@ public final class Placement
 
     /** The other node on which a database's generation has just ended. That node may still keep its memory for the next writer. */
     private final Map<String, Departure> departures = new ConcurrentHashMap<>();
+
+    /** The nodes on which each database's writers have hung, oldest first. */
+    private final Map<String, List<Departure>> avoided = new ConcurrentHashMap<>();
 
     private volatile List<Place> places = List.of(Place.HERE);
 
@@ -196,18 +205,18 @@ public final class Placement
     public boolean hasBetterNodeForStandby(String databaseId, int standby, int writer, String image, Profile profile) {
         Comparator<Place> safestFirst = safestFirst(databaseId, writer);
         Place current = running.getOrDefault(new Run(databaseId, standby), Place.HERE);
-        return withFreeMemory(image, profile).anyMatch(place -> safestFirst.compare(place, current) < 0);
+        return withFreeMemory(databaseId, image, profile).anyMatch(place -> safestFirst.compare(place, current) < 0);
     }
 
     @Override
     public boolean hasFreeNodeForStandby(String databaseId, int standby, String image, Profile profile) {
         Optional<Address> current = addressOf(databaseId, standby);
-        return withFreeMemory(image, profile)
+        return withFreeMemory(databaseId, image, profile)
                 .anyMatch(place -> !place.elsewhere().equals(current));
     }
 
-    private Stream<Place> withFreeMemory(String image, Profile profile) {
-        List<Place> usable = largeEnough(usable(image), profile);
+    private Stream<Place> withFreeMemory(String databaseId, String image, Profile profile) {
+        List<Place> usable = forStandbyOf(databaseId, image, profile);
         Map<Place, Fit> fits = fits(usable, hints.atStart(profile), Urgency.STANDBY);
         return usable.stream().filter(place -> hasFreeMemory(fits.get(place)));
     }
@@ -220,6 +229,50 @@ public final class Placement
     @Override
     public boolean countsMemory(String databaseId, int generation) {
         return hints.isKnown(addressOf(databaseId, generation));
+    }
+
+    @Override
+    public boolean knowsProbes(String databaseId, int generation) {
+        return addressOf(databaseId, generation).map(peers::knowsProbes).orElse(true);
+    }
+
+    @Override
+    public synchronized void avoidNodeOf(String databaseId, int generation) {
+        avoided.keySet().removeIf(id -> hungOn(id).isEmpty());
+        Place place = running.getOrDefault(new Run(databaseId, generation), Place.HERE);
+        Stream<Departure> others =
+                hungOn(databaseId).stream().filter(earlier -> !earlier.place().equals(place));
+        avoided.put(
+                databaseId,
+                Stream.concat(others, Stream.of(new Departure(place, System.nanoTime())))
+                        .toList());
+    }
+
+    private List<Departure> hungOn(String databaseId) {
+        long now = System.nanoTime();
+        return avoided.getOrDefault(databaseId, List.of()).stream()
+                .filter(departure -> now - departure.nanos() < AVOID_TIME.toNanos())
+                .toList();
+    }
+
+    /**
+     * Leaves out the nodes on which the database has hung, the latest first.
+     *
+     * @param least the number of nodes that must remain
+     */
+    private List<Place> trusted(String databaseId, List<Place> among, int least) {
+        List<Place> trusted = new ArrayList<>(among);
+        for (Departure departure : hungOn(databaseId).reversed()) {
+            if (trusted.size() > least) {
+                trusted.remove(departure.place());
+            }
+        }
+        return trusted;
+    }
+
+    /** A standby on a doubtful node is better than one on the writer's. */
+    private List<Place> forStandbyOf(String databaseId, String image, Profile profile) {
+        return trusted(databaseId, largeEnough(usable(image), profile), 2);
     }
 
     @Override
@@ -261,8 +314,19 @@ public final class Placement
     }
 
     private Place forWake(GenerationSpec spec) {
-        List<Place> usable =
+        List<Place> all =
                 alwaysFits.test(spec) ? usable(spec.image()) : largeEnough(usable(spec.image()), spec.profile());
+        long bytes = hints.atStart(spec.profile());
+        List<Place> trusted = trusted(spec.databaseId(), all, 1);
+        // A doubtful node is better than none: it has its turn if the others fail, or have no memory.
+        boolean othersWillDo = spec.failures() < FAILURES_HERE
+                && (alwaysFits.test(spec)
+                        || fits(trusted, bytes, spec.urgency()).values().stream()
+                                .anyMatch(fit -> fit != Fit.NO));
+        return forWake(spec, othersWillDo ? trusted : all);
+    }
+
+    private Place forWake(GenerationSpec spec, List<Place> usable) {
         long bytes = hints.atStart(spec.profile());
         boolean mayStay = usable.contains(Place.HERE);
         if (spec.failures() < FAILURES_HERE) {
@@ -312,7 +376,7 @@ public final class Placement
 
     /** The memory that a node could free may be that of other standbys, which this one cannot get. */
     private Place forStandby(GenerationSpec spec) {
-        List<Place> usable = largeEnough(usable(spec.image()), spec.profile());
+        List<Place> usable = forStandbyOf(spec.databaseId(), spec.image(), spec.profile());
         Map<Place, Fit> fits = fits(usable, hints.atStart(spec.profile()), Urgency.STANDBY);
         List<Place> bestFirst = usable.stream()
                 .sorted(Comparator.comparing((Place place) -> fits.get(place) == Fit.NO)
@@ -340,7 +404,7 @@ public final class Placement
     }
 
     private Place forCandidate(GenerationSpec spec) {
-        List<Place> usable = largeEnough(usable(spec.image()), spec.profile());
+        List<Place> usable = trusted(spec.databaseId(), largeEnough(usable(spec.image()), spec.profile()), 2);
         Map<Place, Fit> fits = fits(usable, hints.atStart(spec.profile()), Urgency.GROWTH);
         Run writer = new Run(spec.databaseId(), spec.writer().getAsInt());
         Place writers = running.getOrDefault(writer, Place.HERE);

@@ -55,6 +55,14 @@ public interface Relocation {
         return false;
     }
 
+    /** Returns true if the generation's node understands {@link GenerationCommand.Probe}. */
+    default boolean knowsProbes(String databaseId, int generation) {
+        return false;
+    }
+
+    /** Keeps the database's next servers away from the node of this generation for a while, if there are other nodes. */
+    default void avoidNodeOf(String databaseId, int generation) {}
+
     /** Counts a wake that was given up because no node had memory for it. */
     default void countRefusal() {}
 

@@ -27,6 +27,9 @@ final class ServerMonitor {
     /** Covers the time from the preparation of a handoff to the end of the Gateways' freeze, and one more sample. */
     private static final Duration HANDOVER_TIME = Duration.ofMillis(1500);
 
+    /** A checkpoint syncs nothing and is not spread over time, so it takes seconds at most. */
+    private static final int SAMPLES_OF_A_CHECKPOINT = 30;
+
     private final GenerationContext context;
     private final GenerationSpec spec;
     private final ComputeNode node;
@@ -54,6 +57,9 @@ final class ServerMonitor {
 
     /** Whether the owner waits for the end of the running checkpoint. */
     private boolean checkpointAwaited;
+
+    /** The samples in a row in which a checkpoint was running, and none had ended. */
+    private int checkpointSamples;
 
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
@@ -145,6 +151,7 @@ final class ServerMonitor {
         if (context.isEnding()) {
             return;
         }
+        boolean hasCheckpointed = !sampled.pacing().checkpoint().equals(pacing.checkpoint());
         pacing = sampled.pacing();
         slowed.onSample(context.now(), pacing.waited()).ifPresent(this::log);
         usage = sampled.usage();
@@ -156,6 +163,7 @@ final class ServerMonitor {
         if (pace.needsCheckpoint(plan()) || (cacheIsFull && !checkpointed)) {
             checkpointed |= startCheckpoint() && cacheIsFull;
         }
+        checkpointSamples = context.steps().isRunning(Step.CHECKPOINT) && !hasCheckpointed ? checkpointSamples + 1 : 0;
         boolean wantsSnapshot = pace.needsSnapshot(plan())
                 || (cacheIsFull && checkpointed && !context.steps().isRunning(Step.CHECKPOINT));
         usage.ifPresent(now -> {
@@ -174,7 +182,8 @@ final class ServerMonitor {
                             sampled.evictedNearShare(),
                             wantsSnapshot,
                             Optional.of(pace.lag().recovery()),
-                            pacing.checkpoint()));
+                            pacing.checkpoint(),
+                            checkpointSamples > SAMPLES_OF_A_CHECKPOINT));
         });
     }
 

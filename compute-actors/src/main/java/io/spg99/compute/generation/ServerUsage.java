@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a server's processes use, from Linux's {@code /proc}.
@@ -89,6 +90,25 @@ record ServerUsage(Duration cpu, long memory) {
         }
     }
 
+    /** Returns true if the process or one of its children is running or waits for a CPU. */
+    static boolean wantsCpu(long pid) throws IOException {
+        return Stream.concat(Stream.of(pid), ProcessTree.children(pid).stream()).anyMatch(ServerUsage::isRunnable);
+    }
+
+    private static boolean isRunnable(long pid) {
+        try {
+            return stat(Path.of("/proc", Long.toString(pid)))[0].equals("R");
+        } catch (IOException ended) {
+            return false;
+        }
+    }
+
+    private static String[] stat(Path proc) throws IOException {
+        String stat = Files.readString(proc.resolve("stat"));
+        // The name is in parentheses and may hold anything.
+        return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    }
+
     private static long orGone(IoSupplier<Long> figure) {
         try {
             return figure.get();
@@ -104,9 +124,7 @@ record ServerUsage(Duration cpu, long memory) {
 
     /** @param last the last of the times that count: own user and system time, then those of ended children */
     private static long ticks(Path proc, int last) throws IOException {
-        String stat = Files.readString(proc.resolve("stat"));
-        // The name is in parentheses and may hold anything.
-        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        String[] fields = stat(proc);
         long ticks = 0;
         for (int field = UTIME; field <= last; field++) {
             ticks += Long.parseLong(fields[field]);

@@ -30,6 +30,10 @@ enum Step {
     SET_MAX_WAL_SIZE,
     /** Checks that the server still answers. */
     PROBE("LOOK"),
+    /** Checks that the writer could commit. */
+    PROBE_COMMITS,
+    /** Tells the owner what that check is waiting for. */
+    REPORT_PROBE,
     /** Reads the server's statistics. */
     MEASURE,
     /** Polls the tenant's statements. */

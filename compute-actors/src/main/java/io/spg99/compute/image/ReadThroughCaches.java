@@ -228,6 +228,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         return agent(pgdata).filter(agent -> agent.needsSourceAfter(newest)).isPresent();
     }
 
+    boolean waitsForBlocks(Path pgdata) {
+        return agent(pgdata).filter(ReadThrough::hasWaitingReads).isPresent();
+    }
+
     SharedDisk disk() {
         return disk;
     }

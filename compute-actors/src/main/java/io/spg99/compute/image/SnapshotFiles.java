@@ -262,6 +262,11 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
+    public boolean waitsForBlocks(Path pgdata) {
+        return caches.filter(running -> running.waitsForBlocks(pgdata)).isPresent();
+    }
+
+    @Override
     public void bequeath(TimelineBase base, Path pgdata) throws IOException {
         PgControl control = PgControl.read(pgdata);
         if (control.systemIdentifier() == base.systemIdentifier()

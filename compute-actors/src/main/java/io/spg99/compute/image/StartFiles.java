@@ -140,6 +140,11 @@ public interface StartFiles {
         return false;
     }
 
+    /** Whether a process over {@code pgdata} is waiting for blocks that are not local. Does not block. */
+    default boolean waitsForBlocks(Path pgdata) {
+        return false;
+    }
+
     /** Saves the shutdown state of a cleanly stopped writer, whose WAL ends with its shutdown checkpoint. Blocks. */
     void bequeath(TimelineBase base, Path pgdata) throws IOException;
 

@@ -122,6 +122,7 @@ public class GenerationMessagesTest {
                 new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
                 GenerationCommand.Look.INSTANCE,
+                GenerationCommand.Probe.INSTANCE,
                 GenerationCommand.Attend.INSTANCE,
                 new GenerationCommand.LastUsed(Optional.of(Instant.EPOCH)),
                 GenerationCommand.Measure.INSTANCE,
@@ -163,6 +164,7 @@ public class GenerationMessagesTest {
         checkAll(
                 GenerationEvent.class,
                 new GenerationEvent.InLine(4),
+                new GenerationEvent.Probed(4, GenerationEvent.Probed.Stage.FLUSH, true, false),
                 new GenerationEvent.AwaitsRoom(4, "no memory", true),
                 new GenerationEvent.Jobs(
                         4,

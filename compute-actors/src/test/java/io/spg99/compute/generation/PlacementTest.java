@@ -312,4 +312,43 @@ class PlacementTest {
                 Optional.empty());
         kit.spawn(placement.apply(spec, owner.getRef()));
     }
+
+    @Test
+    void givenAWriterHasHungOnANode_thenItsSuccessorsAvoidThatNode_whileAnotherRemains() {
+        nodes(1);
+        start("db", 2);
+        expectHere(2);
+
+        placement.avoidNodeOf("db", 2);
+        start("db", 3);
+        expectAt(others.getFirst(), 3);
+        start("other", 2);
+        expectHere(2);
+
+        placement.avoidNodeOf("db", 3);
+        start("db", 4);
+        expectHere(4);
+    }
+
+    @Test
+    void givenAWriterHasHungOnANode_whenStartsFailElsewhere_thenThatNodeHasItsTurnAgain() {
+        nodes(1);
+        start("db", 2);
+        expectHere(2);
+        placement.avoidNodeOf("db", 2);
+
+        startAfter(3, 6);
+        expectHere(6);
+    }
+
+    @Test
+    void givenAWriterHasHungOnTheOnlyNode_thenTheNextOneRunsThereToo() {
+        nodes(0);
+        start("db", 2);
+        expectHere(2);
+        placement.avoidNodeOf("db", 2);
+
+        start("db", 3);
+        expectHere(3);
+    }
 }

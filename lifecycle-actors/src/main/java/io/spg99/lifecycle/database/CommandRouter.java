@@ -68,6 +68,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.timeline.LagReporter;
 import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.storage.quorum.QuorumEvent;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -190,6 +191,7 @@ record CommandRouter(
             case FromGateway lease ->
                 runNow(() -> {
                     parts.demand.onLease(database, lease.command());
+                    parts.watch.onLease(database, lease.command());
                     parts.fullNode.reportUse(database);
                 });
             case FromReaders readers ->
@@ -209,7 +211,7 @@ record CommandRouter(
             case Idle idle -> perform(database, parts.fullNode.onIdle(database, idle));
             case Queue queue -> runNow(() -> parts.autoscaling.onQueue(queue.clients()));
             case FromGeneration event -> onGenerationEvent(database, event.event());
-            case FromQuorum event -> perform(database, parts.storageEvents.onQuorum(database, event.event()));
+            case FromQuorum event -> onQuorumEvent(database, event.event());
             case FromPageserver reply -> perform(database, parts.storageEvents.onPageserver(database, reply.reply()));
             case FromHistory event -> perform(database, parts.historyEvents.onEvent(database, event.event()));
             case FromFreeze event -> onFreeze(database, event.event());
@@ -369,7 +371,17 @@ record CommandRouter(
                         : parts.computeEvents.onTerminated(database, generation));
     }
 
+    private Effect<DatabaseEvent, DatabaseState> onQuorumEvent(Existing database, QuorumEvent event) {
+        parts.watch.note(database, event);
+        return perform(
+                database,
+                event instanceof QuorumEvent.Surveyed survey
+                        ? parts.watch.onSurveyed(database, survey)
+                        : parts.storageEvents.onQuorum(database, event));
+    }
+
     private Effect<DatabaseEvent, DatabaseState> onGenerationEvent(Existing database, GenerationEvent event) {
+        parts.watch.note(database, event);
         if (parts.standby.keeps(event.generation())) {
             return perform(database, parts.standby.onEvent(database, event));
         }
@@ -440,6 +452,7 @@ record CommandRouter(
             case JOB_WAKE_HELD -> perform(database, Step.act(parts.jobs::releaseWake));
             case STANDBY -> perform(database, parts.standby.onTimer(database));
             case STANDBY_START -> perform(database, parts.standby.onStartDue(database));
+            case WATCH_WRITER -> perform(database, Step.act(parts.watch::onTimer));
             case PROJECT -> runNow(() -> parts.projection.project(database));
         };
     }
@@ -467,6 +480,7 @@ record CommandRouter(
             parts.replicas.update(database);
             parts.jobs.proceed(database);
             parts.standby.proceed(database);
+            parts.watch.proceed(database);
             parts.projection.removeEndedTrouble(database);
             return effects.none();
         }
@@ -475,6 +489,7 @@ record CommandRouter(
                     step.then().accept((Existing) state);
                     parts.jobs.proceed((Existing) state);
                     parts.standby.proceed((Existing) state);
+                    parts.watch.proceed((Existing) state);
                     parts.projection.removeEndedTrouble((Existing) state);
                 });
     }

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.database.history.Restoration;
 import io.spg99.lifecycle.database.history.TimelineSwitch;
 import io.spg99.lifecycle.database.history.TrialChecks;
 import io.spg99.lifecycle.database.job.JobScheduler;
+import io.spg99.lifecycle.database.progress.WriterWatch;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.provisioning.Removal;
@@ -70,6 +71,7 @@ final class DatabaseParts {
     final Passivation passivation;
     final Stopping stopping;
     final Failover failover;
+    final WriterWatch watch;
     final StandbyKeeper standby;
     final Waking waking;
     final FullNode fullNode;
@@ -129,6 +131,7 @@ final class DatabaseParts {
                 maintenance,
                 meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
+        watch = new WriterWatch(actor, computes, quorum, demand, failover, projection);
         standby = new StandbyKeeper(actor, computes, demand, storage, handoff, stopping, status, projection);
         creation = new Creation(actor, requests, quorum, pools, status, stopping, demand);
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -29,6 +30,7 @@ public final class NodeStates implements PeerNodes {
     private final Supplier<Set<String>> ownBuilds;
     private final Optional<MemoryLedger> ownMemory;
     private final BiPredicate<Address, String> declaresBuild;
+    private final Predicate<Address> knowsProbes;
 
     /** The databases that stay on this node during a drain, because no other node has memory for them. */
     private final Set<String> withoutRoom = ConcurrentHashMap.newKeySet();
@@ -52,6 +54,16 @@ public final class NodeStates implements PeerNodes {
             Supplier<Set<String>> ownBuilds,
             Optional<MemoryLedger> ownMemory,
             BiPredicate<Address, String> declaresBuild) {
+        this(ownBuilds, ownMemory, declaresBuild, node -> false);
+    }
+
+    /** @param knowsProbes says, without blocking, whether a node has format 14 */
+    public NodeStates(
+            Supplier<Set<String>> ownBuilds,
+            Optional<MemoryLedger> ownMemory,
+            BiPredicate<Address, String> declaresBuild,
+            Predicate<Address> knowsProbes) {
+        this.knowsProbes = knowsProbes;
         this.declaresBuild = declaresBuild;
         this.ownBuilds = ownBuilds;
         this.ownMemory = ownMemory;
@@ -60,6 +72,11 @@ public final class NodeStates implements PeerNodes {
     @Override
     public Optional<MemoryLedger> memoryHere() {
         return ownMemory;
+    }
+
+    @Override
+    public boolean knowsProbes(Address node) {
+        return knowsProbes.test(node);
     }
 
     @Override

@@ -153,6 +153,15 @@ final class World {
     /** Whether the writer's node wants to know when the database was last used. */
     final AtomicBoolean countsMemory = new AtomicBoolean();
 
+    /** Whether the writer's node knows probes. */
+    final AtomicBoolean knowsProbes = new AtomicBoolean();
+
+    /** The generations whose nodes are to be avoided. */
+    final List<Integer> avoided = new CopyOnWriteArrayList<>();
+
+    /** Writers that were told to probe, each time. */
+    final List<Integer> probed = new CopyOnWriteArrayList<>();
+
     final AtomicBoolean hasSmallNodes = new AtomicBoolean();
     final AtomicInteger refusals = new AtomicInteger();
 
@@ -277,6 +286,16 @@ final class World {
                             }
 
                             @Override
+                            public boolean knowsProbes(String databaseId, int number) {
+                                return knowsProbes.get();
+                            }
+
+                            @Override
+                            public void avoidNodeOf(String databaseId, int number) {
+                                avoided.add(number);
+                            }
+
+                            @Override
                             public void countRefusal() {
                                 refusals.incrementAndGet();
                             }
@@ -341,6 +360,7 @@ final class World {
                 switch (message) {
                     case GenerationCommand.Recover recover -> recovering.add(spec.generation());
                     case GenerationCommand.Measure measure -> measured.add(spec.generation());
+                    case GenerationCommand.Probe probe -> probed.add(spec.generation());
                     case GenerationCommand.Attend attend -> attended.add(spec.generation());
                     case GenerationCommand.ShareWorkingSet share -> shared.add(spec.generation());
                     case GenerationCommand.TimelineAt timeline -> timelines.add(timeline);

@@ -115,12 +115,17 @@ record Confirmations(
 
     /** Any thread may call it. */
     private CompletionStage<List<SafekeeperReply.Position>> askAll() {
+        return askAll(ANSWER_LIMIT);
+    }
+
+    /** Returns the positions of the Safekeepers that answer in time. */
+    CompletionStage<List<SafekeeperReply.Position>> askAll(Duration limit) {
         Scheduler scheduler = context.getSystem().scheduler();
         List<CompletableFuture<Optional<SafekeeperReply.Position>>> answers = safekeepers.reachable().values().stream()
                 .map(safekeeper -> AskPattern.<SafekeeperCommand, SafekeeperReply>ask(
                                 safekeeper,
                                 replyTo -> new SafekeeperCommand.GetPosition(timeline, replyTo),
-                                ANSWER_LIMIT,
+                                limit,
                                 scheduler)
                         .handle((reply, failure) -> reply instanceof SafekeeperReply.Position position
                                 ? Optional.of(position)

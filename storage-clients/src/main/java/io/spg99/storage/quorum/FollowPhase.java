@@ -24,6 +24,8 @@ final class FollowPhase {
     private final AcceptorRequests requests;
     private final EstablishPhase establishing;
 
+    private final Surveys surveys;
+
     /** The owner knows that a quorum is stranded. */
     private boolean toldStranded;
 
@@ -32,6 +34,7 @@ final class FollowPhase {
         this.acceptors = proposer.acceptors;
         this.requests = requests;
         this.establishing = establishing;
+        this.surveys = new Surveys(proposer);
     }
 
     // ---- requests of the owner
@@ -49,6 +52,7 @@ final class FollowPhase {
         proposer.setWriter(follow.writer());
         proposer.owner.setOwner(follow.owner());
         toldStranded = false;
+        surveys.forget();
         acceptors.forEach(acceptor -> acceptor.setStrandedAt(null));
         // A quorum makes the writer ready. The third acceptor attaches at the next poll, because now it would only
         // compete with the others and with the first client for the machine.
@@ -193,6 +197,21 @@ final class FollowPhase {
     }
 
     // ---- what the owner learns
+
+    /** Runs at each poll while the writer is followed by a quorum. */
+    void onPoll() {
+        tellAdvanced(false);
+        QuorumDecision chosen = proposer.decision();
+        if (chosen != null) {
+            surveys.onPoll(chosen.end());
+        }
+    }
+
+    void onSurveyed(int generation, List<Position> answers) {
+        if (proposer.isWatching() && proposer.generation() == generation) {
+            proposer.owner.tell(surveys.survey(answers));
+        }
+    }
 
     /** @param over the writer has ended */
     void tellAdvanced(boolean over) {

@@ -62,12 +62,15 @@ public sealed interface QuorumCommand {
      */
     record Confirm(int generation, ActorRef<Optional<QuorumEvent.Advanced>> replyTo) implements Private {}
 
+    /** Asks all Safekeepers how they are. The owner gets {@link QuorumEvent.Surveyed}, if that generation is followed. */
+    record Survey(int generation) implements Private {}
+
     /** Says whether read replicas follow the timeline. The Safekeepers then report more often. No answer. */
     record HasReplicas(boolean any) implements Private {}
 
     /** Removes the timeline from all three Safekeepers. Answer: {@link QuorumReply.Deleted} or Unavailable (retry). */
     record Delete(ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
-    /** What the quorum's actor handles beside the protocol: its timers, adapted replies and two commands above. */
+    /** What the quorum's actor handles beside the protocol: its timers, adapted replies and three commands above. */
     non-sealed interface Private extends QuorumCommand {}
 }

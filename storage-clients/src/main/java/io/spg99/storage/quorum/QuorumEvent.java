@@ -1,9 +1,11 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** What the WAL quorum says unasked to whoever asked it to prepare a generation, or to follow a writer. */
@@ -23,6 +25,20 @@ public sealed interface QuorumEvent {
      * @param reason empty if they do not wait any more
      */
     record Waiting(int generation, Optional<String> reason) implements QuorumEvent {}
+
+    /**
+     * The Safekeepers that are behind the quorum position, and have got no WAL for a long time. Said when it changes.
+     */
+    record Missing(int generation, List<SafekeeperId> safekeepers) implements QuorumEvent {}
+
+    /**
+     * Answers {@link QuorumCommand.Survey}.
+     *
+     * @param flushed where the WAL of each Safekeeper ends that has answered
+     * @param unable  the Safekeepers that would not store the writer's WAL now, each with a predicate such as "is full"
+     */
+    record Surveyed(int generation, Map<SafekeeperId, Lsn> flushed, Map<SafekeeperId, String> unable)
+            implements QuorumEvent {}
 
     /**
      * Where {@code generation} begins, if it comes to that: it may recover up to there meanwhile, but only {@link

@@ -46,6 +46,7 @@ import org.slf4j.Logger;
  *               Position                    sends QuorumPosition when it moves
  *               two Stranded                tells the owner Unfollowable, once
  *               no quorum has room for WAL  tells the owner Waiting
+ *               one stays behind            tells the owner Missing
  *               Refused (higher)            tells the owner Unfollowable                idle
  *               Release                     sends Detach and GetPosition                released
  * released      Position                    sends QuorumPosition when it moves
@@ -144,7 +145,7 @@ public final class QuorumProtocol {
             requests.links(reachable).forEach(this::ask);
         }
         if (proposer.isWatching()) {
-            following.tellAdvanced(false);
+            following.onPoll();
         }
         Duration wait = proposer.polls.end(proposer.isWatching());
         Phase phase = proposer.phase();
@@ -267,6 +268,11 @@ public final class QuorumProtocol {
     Optional<QuorumEvent.Advanced> position(int followed) {
         // A later generation may have commits of its own.
         return highestReportedPromise > followed ? Optional.empty() : following.position(followed);
+    }
+
+    void onSurveyed(int generation, List<SafekeeperReply.Position> answers) {
+        answers.forEach(this::onReply);
+        following.onSurveyed(generation, answers);
     }
 
     /** Returns true if a Safekeeper was replaced while the current writer was followed. */

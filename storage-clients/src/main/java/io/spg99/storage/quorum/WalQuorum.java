@@ -5,6 +5,8 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -23,6 +25,11 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
 
     private record FromSafekeeper(SafekeeperReply reply) implements QuorumCommand.Private {}
+
+    private record Answers(int generation, List<SafekeeperReply.Position> positions) implements QuorumCommand.Private {}
+
+    /** The owner asks for a survey each second. */
+    private static final Duration SURVEY_LIMIT = Duration.ofMillis(800);
 
     /** Draws the owner tokens. No two proposers in the cluster may have the same one. */
     private static final SecureRandom OWNERS = new SecureRandom();
@@ -78,6 +85,13 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
             case QuorumCommand.Confirm confirm -> confirmations.onRequest(confirm);
             case QuorumCommand.HasReplicas replicas -> protocol.setHasReplicas(replicas.any());
             case Confirmations.Heard heard -> confirmations.onHeard(heard);
+            case QuorumCommand.Survey survey ->
+                getContext()
+                        .pipeToSelf(
+                                confirmations.askAll(SURVEY_LIMIT),
+                                (positions, failure) ->
+                                        new Answers(survey.generation(), positions == null ? List.of() : positions));
+            case Answers answers -> protocol.onSurveyed(answers.generation(), answers.positions());
             default -> protocol.onCommand(command);
         }
         // The replies to a poll come one by one, and the last to answer would seem to lag. So the next tick reports.

@@ -48,7 +48,8 @@ public sealed interface SafekeeperReply extends StorageMessage {
                         it.following(),
                         it.full(),
                         it.source(),
-                        it.diskAmple());
+                        it.diskAmple(),
+                        it.stalled());
             case Stranded at -> new Stranded(seat, at.timeline(), at.generation(), at.flushed());
             case Detached detached -> new Detached(seat, detached.timeline(), detached.generation());
             case Restored restored -> new Restored(seat, restored.timeline(), restored.source());
@@ -108,6 +109,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
      * @param full       it holds as much WAL that is in no snapshot as it may, and takes no more for now
      * @param source     where it serves WAL, which a restart can change; earlier releases leave it out
      * @param diskAmple  its disk has room for a long gap between checkpoints; earlier releases leave it out
+     * @param stalled    it has not listened to the writer for a while, because it waits for its disk or a peer
      */
     record Position(
             SafekeeperId safekeeper,
@@ -118,8 +120,23 @@ public sealed interface SafekeeperReply extends StorageMessage {
             boolean following,
             boolean full,
             @Nullable WalSource source,
-            boolean diskAmple)
+            boolean diskAmple,
+            boolean stalled)
             implements SafekeeperReply {
+
+        /** A report of a Safekeeper that is not stalled. */
+        public Position(
+                SafekeeperId safekeeper,
+                TimelineId timeline,
+                int promised,
+                int generation,
+                Lsn flushed,
+                boolean following,
+                boolean full,
+                @Nullable WalSource source,
+                boolean diskAmple) {
+            this(safekeeper, timeline, promised, generation, flushed, following, full, source, diskAmple, false);
+        }
 
         /** A report of a Safekeeper whose disk has room. */
         public Position(

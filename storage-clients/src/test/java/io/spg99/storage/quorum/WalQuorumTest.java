@@ -53,6 +53,8 @@ class WalQuorumTest {
     private final TestProbe<QuorumEvent.Chosen> choices = kit.createTestProbe(QuorumEvent.Chosen.class);
     private final TestProbe<QuorumEvent.Advanced> advances = kit.createTestProbe(QuorumEvent.Advanced.class);
 
+    private final TestProbe<QuorumEvent.Missing> absences = kit.createTestProbe(QuorumEvent.Missing.class);
+
     /** Hears of everything; what is said often goes elsewhere. */
     private final ActorRef<QuorumEvent> listener = kit.spawn(Behaviors.receiveMessage(event -> {
         switch (event) {
@@ -60,6 +62,8 @@ class WalQuorumTest {
             case QuorumEvent.Chosen chosen -> choices.getRef().tell(chosen);
             case QuorumEvent.Unfollowable unfollowable -> owner.getRef().tell(unfollowable);
             case QuorumEvent.Waiting waiting -> owner.getRef().tell(waiting);
+            case QuorumEvent.Surveyed surveyed -> owner.getRef().tell(surveyed);
+            case QuorumEvent.Missing missing -> absences.getRef().tell(missing);
         }
         return Behaviors.same();
     }));
@@ -858,5 +862,48 @@ class WalQuorumTest {
         replies.tell(new SafekeeperReply.Failed(SK2, TIMELINE, "too large", true));
 
         asker.expectMessage(new QuorumReply.Unavailable("too large", true));
+    }
+
+    @Test
+    void givenASafekeeperThatStaysBehind_thenTheOwnerHearsOfIt_untilItMovesAgain() {
+        ActorRef<SafekeeperReply> replies = followed(2);
+        absences.expectMessage(new QuorumEvent.Missing(2, List.of(SK3)));
+
+        position(SK3, replies, 2, 120);
+        absences.expectMessage(new QuorumEvent.Missing(2, List.of()));
+    }
+
+    private void answerWith(SafekeeperId seat, boolean full, boolean stalled) {
+        reachable.put(seat, kit.spawn(Behaviors.<SafekeeperCommand>receiveMessage(command -> {
+            if (command instanceof SafekeeperCommand.GetPosition get) {
+                get.replyTo()
+                        .tell(new SafekeeperReply.Position(
+                                seat, TIMELINE, 2, 2, at(150), true, full, null, true, stalled));
+            }
+            return Behaviors.same();
+        })));
+    }
+
+    private void awaitSurvey(Map<SafekeeperId, String> unable) {
+        Awaitility.await().untilAsserted(() -> {
+            quorum.tell(new QuorumCommand.Survey(2));
+            QuorumEvent event = owner.receiveMessage();
+            while (event instanceof QuorumEvent.Waiting) {
+                event = owner.receiveMessage();
+            }
+            assertEquals(unable, ((QuorumEvent.Surveyed) event).unable());
+        });
+    }
+
+    @Test
+    void givenASurvey_thenItNamesEachSafekeeperThatWouldNotStoreWalNow() {
+        followed(2);
+        answerWith(SK1, false, false);
+        answerWith(SK2, false, true);
+        awaitSurvey(Map.of(SK2, "waits for its disk or a peer", SK3, "does not answer"));
+
+        answerWith(SK2, true, false);
+        answerWith(SK3, false, false);
+        awaitSurvey(Map.of(SK2, "is full", SK3, "lacks earlier WAL"));
     }
 }

@@ -859,7 +859,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 following,
                 following && open.isFull(world.maxWal()),
                 world.source().get(),
-                !following || !open.isDiskTight());
+                !following || !open.isDiskTight(),
+                receiver != null && receiver.isStalled());
     }
 
     private void onGetPosition(SafekeeperCommand.GetPosition get) {

@@ -10,6 +10,9 @@ import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.replication.PgReplicationConnection;
+import io.spg99.storage.replication.ReplicationConnection;
+import io.spg99.storage.replication.ReplicationException;
+import io.spg99.storage.replication.ReplicationTarget;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
@@ -135,13 +138,27 @@ public final class TestSafekeepers implements AutoCloseable {
                                 port,
                                 "127.0.0.1",
                                 identity,
-                                PgReplicationConnection::open,
+                                TestSafekeepers::connect,
                                 16L << 30,
                                 false,
                                 SafekeeperGroup.FIRST,
                                 cuts),
                         () -> {},
                         () -> failedDisks.add(id))));
+    }
+
+    /** The tests' writers have PostgreSQL's own wal_sender_timeout, and a new stream must not hide one that has stalled. */
+    private static ReplicationConnection connect(ReplicationTarget target) throws ReplicationException {
+        return PgReplicationConnection.open(new ReplicationTarget(
+                target.host(),
+                target.port(),
+                target.user(),
+                target.applicationName(),
+                target.identity(),
+                target.connectTimeout(),
+                target.silence().multipliedBy(4),
+                target.socket(),
+                target.group()));
     }
 
     /** Gives or withholds the cluster's consent to a cut of lineages. */

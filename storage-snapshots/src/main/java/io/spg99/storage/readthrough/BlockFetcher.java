@@ -206,6 +206,7 @@ final class BlockFetcher {
      */
     void need(Piece piece, BooleanSupplier wanted, Consumer<Boolean> reply) {
         Need need = new Need(List.of(piece), wanted);
+        statistics.waitsFor(need.answer);
         need.answer.thenAccept(available -> {
             statistics.countWait(System.nanoTime() - need.startNanos, available);
             reply.accept(available);

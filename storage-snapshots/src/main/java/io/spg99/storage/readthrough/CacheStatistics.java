@@ -2,6 +2,7 @@ package io.spg99.storage.readthrough;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ final class CacheStatistics {
     private final AtomicLong misses = new AtomicLong();
     private final AtomicLong waitedNanos = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
+    private final AtomicLong openWaits = new AtomicLong();
 
     /** Null before the first count that is kept. */
     private volatile @Nullable Count lastCount;
@@ -54,6 +56,16 @@ final class CacheStatistics {
 
     void countMiss() {
         misses.incrementAndGet();
+    }
+
+    /** A process waits for blocks until {@code answer} completes. */
+    void waitsFor(CompletionStage<?> answer) {
+        openWaits.incrementAndGet();
+        answer.whenComplete((result, failure) -> openWaits.decrementAndGet());
+    }
+
+    boolean hasWaits() {
+        return openWaits.get() > 0;
     }
 
     /** Counts one wait of a PostgreSQL process for blocks. */

@@ -58,8 +58,9 @@ final class PassingReads {
             return Optional.empty();
         }
         long began = System.nanoTime();
-        return Optional.of(
-                Piece.read(List.of(block), map, source, attemptLimit).thenApply(content -> counted(content, began)));
+        CompletionStage<ByteBuffer> fetch = Piece.read(List.of(block), map, source, attemptLimit);
+        statistics.waitsFor(fetch);
+        return Optional.of(fetch.thenApply(content -> counted(content, began)));
     }
 
     private boolean isRepeated(Piece block) {

@@ -374,6 +374,11 @@ public final class ReadThrough implements AutoCloseable {
         return evictor.limitBlocks() * RelationFile.BLOCK;
     }
 
+    /** Whether a process of PostgreSQL is waiting for blocks. Does not block. */
+    public boolean hasWaitingReads() {
+        return statistics.hasWaits();
+    }
+
     /** Returns how many blocks were evicted while the limit was below twice the share, so a larger share would help. */
     public long evictedNearShare() {
         return evictor.evictedNearShare();

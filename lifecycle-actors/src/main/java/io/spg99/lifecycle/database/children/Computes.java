@@ -129,6 +129,12 @@ public final class Computes {
         killWriter();
     }
 
+    /** Does the same, and takes the writer for ended at once. A process on a frozen disk cannot be killed. */
+    public void abandonReadyWriter(String reason) {
+        killReadyWriter(reason);
+        writer.ifPresent(child -> redeliver(new GenerationEvent.Ended(child.generation(), false, reason)));
+    }
+
     public Optional<String> killReason() {
         return killReason;
     }

@@ -36,6 +36,12 @@ public final class QuorumChild {
 
     private Optional<ActorRef<QuorumCommand>> child = Optional.empty();
 
+    /** Why commits wait, if the quorum says that Safekeepers are full. */
+    private Optional<String> full = Optional.empty();
+
+    /** Why commits wait, if a probe of the writer has found that. */
+    private Optional<String> stall = Optional.empty();
+
     public QuorumChild(DatabaseContext actor, ChildSpawner spawner, RetryingRequests requests) {
         this.actor = actor;
         this.spawner = spawner;
@@ -124,17 +130,41 @@ public final class QuorumChild {
     public void stop() {
         child.ifPresent(actor.context()::stop);
         child = Optional.empty();
-        actor.problems().set(Cause.COMMITS_WAIT, Optional.empty());
+        full = Optional.empty();
+        showWait();
         requests.abandon();
     }
 
     public void onWaiting(QuorumEvent.Waiting waiting) {
-        actor.problems().set(Cause.COMMITS_WAIT, waiting.reason());
+        full = waiting.reason();
+        showWait();
         actor.log()
                 .warn(
                         "generation={} {}",
                         waiting.generation(),
                         waiting.reason().orElse("commits continue: the Safekeepers accept WAL again"));
+    }
+
+    /** See {@link QuorumCommand.Survey}. */
+    public void survey(int generation) {
+        tell(new QuorumCommand.Survey(generation));
+    }
+
+    /** Returns true if that changes {@link #whyCommitsWait}. */
+    public boolean setStall(Optional<String> cause) {
+        if (cause.equals(stall)) {
+            return false;
+        }
+        stall = cause;
+        showWait();
+        if (full.isEmpty()) {
+            actor.log().warn("{}", cause.orElse("commits wait no longer"));
+        }
+        return full.isEmpty();
+    }
+
+    private void showWait() {
+        actor.problems().set(Cause.COMMITS_WAIT, full.or(() -> stall));
     }
 
     public Optional<String> whyCommitsWait() {
@@ -148,7 +178,8 @@ public final class QuorumChild {
         }
         actor.log().error("the actor of the WAL quorum failed: restarting it in {}", ChildSpawner.RESPAWN_AFTER);
         child = Optional.empty();
-        actor.problems().set(Cause.COMMITS_WAIT, Optional.empty());
+        full = Optional.empty();
+        showWait();
         actor.timers().start(Timer.RESPAWN_QUORUM, ChildSpawner.RESPAWN_AFTER);
         return true;
     }

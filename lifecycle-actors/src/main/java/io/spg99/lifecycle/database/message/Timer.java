@@ -66,6 +66,8 @@ public enum Timer {
     STANDBY,
     /** The catalog has answered, so the journal is likely to take the number of the next standby at once. */
     STANDBY_START,
+    /** The writer is in use, and may need a probe. */
+    WATCH_WRITER,
     /** A failed write to the catalog is due again. */
     PROJECT
 }

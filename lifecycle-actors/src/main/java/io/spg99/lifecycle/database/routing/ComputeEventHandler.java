@@ -107,6 +107,7 @@ public record ComputeEventHandler(
             case GenerationEvent.Ended ended -> onWriterEnded(database, ended);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
+            case GenerationEvent.Probed probed -> Step.NOTHING;
             case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
             case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);
             case GenerationEvent.Jobs jobs -> actor.ignoreStale(jobs);
@@ -187,6 +188,7 @@ public record ComputeEventHandler(
             case GenerationEvent.HandOverPrepared ready -> actor.ignoreStale(ready);
             case GenerationEvent.HandedOver over -> actor.ignoreStale(over);
             case GenerationEvent.Load load -> actor.ignoreStale(load);
+            case GenerationEvent.Probed probed -> actor.ignoreStale(probed);
             case GenerationEvent.Busy busy -> actor.ignoreStale(busy);
             case GenerationEvent.Maintained maintained -> actor.ignoreStale(maintained);
             case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);

@@ -47,6 +47,8 @@ public record StorageEventHandler(
             case QuorumEvent.Unfollowable unfollowable -> onUnfollowable(database, unfollowable);
             case QuorumEvent.Waiting waiting -> onWaiting(database, waiting);
             case QuorumEvent.Advanced advanced -> onAdvanced(database, advanced);
+            case QuorumEvent.Missing missing -> Step.NOTHING;
+            case QuorumEvent.Surveyed surveyed -> Step.NOTHING;
         };
     }
 

@@ -85,7 +85,7 @@ public final class ClientDemand {
         switch (command) {
             case LeaseCommand.Acquire acquire -> onAcquire(database, acquire);
             case LeaseCommand.Renew renew -> onRenew(database, renew);
-            case LeaseCommand.Unanswered unanswered -> computes.tellWriter(GenerationCommand.Look.INSTANCE);
+            case LeaseCommand.Unanswered unanswered -> {} // WriterWatch probes the writer.
             case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
             case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
         }

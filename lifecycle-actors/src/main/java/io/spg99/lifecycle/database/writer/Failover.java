@@ -85,6 +85,16 @@ public final class Failover {
         };
     }
 
+    /**
+     * Gives up a ready writer that is still running. The standby takes over, or the next generation starts if anybody
+     * uses the database. Neither waits for the writer's end, because the next promises fence it.
+     */
+    public Step.Go abandon(Existing database, String reason) {
+        return database.lifecycle() == Lifecycle.READY && !database.scaleState().pastTheWriter()
+                ? Step.act(() -> computes.abandonReadyWriter(reason))
+                : Step.NOTHING;
+    }
+
     private Step.Go replace(Existing database, String reason) {
         return handoff.hasStandby() && !stopping.isLeaving()
                 ? resolve(database, handoff.takeOver(database, reason))

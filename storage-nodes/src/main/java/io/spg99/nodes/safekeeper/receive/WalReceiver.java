@@ -21,6 +21,7 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,8 +65,11 @@ public final class WalReceiver {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** PostgreSQL sends a keepalive at half of wal_sender_timeout (60 s). */
-    private static final Duration SILENCE = Duration.ofSeconds(60);
+    /** PostgreSQL sends a keepalive at half of wal_sender_timeout (10 s). */
+    private static final Duration SILENCE = Duration.ofSeconds(15);
+
+    /** A write to a working disk ends within this time. */
+    private static final Duration STALL = Duration.ofSeconds(1);
 
     /** A stream that lasts this long is healthy, even if its writer writes nothing. */
     private static final Duration HEALTHY = Duration.ofSeconds(5);
@@ -96,6 +100,9 @@ public final class WalReceiver {
 
     private volatile List<WalSource> donors;
     private volatile @Nullable ReplicationConnection current;
+    /** Since when the thread has been at work on its log; empty while it waits for the writer. */
+    private volatile OptionalLong workingSince = OptionalLong.empty();
+
     private String lastTrouble = "";
 
     /** @param maxWal bytes of WAL at which no more is taken, see {@link TimelineLog#isFull} */
@@ -166,6 +173,20 @@ public final class WalReceiver {
         }
     }
 
+    /** Returns true if the writer's WAL would have to wait for this Safekeeper's disk, or for a peer. */
+    public boolean isStalled() {
+        OptionalLong since = workingSince;
+        return since.isPresent() && threads.nanoTime() - since.getAsLong() > STALL.toNanos();
+    }
+
+    private void beginWork() {
+        workingSince = OptionalLong.of(threads.nanoTime());
+    }
+
+    private void endWork() {
+        workingSince = OptionalLong.empty();
+    }
+
     private boolean isStopped() {
         return stopped.isOpen();
     }
@@ -174,6 +195,7 @@ public final class WalReceiver {
         try {
             while (!isStopped()) {
                 attempt();
+                endWork();
                 if (stopped.await(backoff.next().toMillis())) {
                     return;
                 }
@@ -199,6 +221,7 @@ public final class WalReceiver {
         } catch (ReplicationException e) {
             trouble(String.valueOf(e.getMessage()));
             if (e.walRemoved()) {
+                beginWork();
                 fill();
             }
         } catch (MalformedWalException e) {
@@ -238,10 +261,14 @@ public final class WalReceiver {
             }
             ReplicationConnection.Identity identity = connection.identify();
             check(identity);
+            beginWork();
             log.voteFrom(generation, identity.position());
+            endWork();
             // This precedes streaming, so that a ready writer always has the slot.
             QuorumSlot.ensure(connection);
+            beginWork();
             Lsn from = log.follow(generation);
+            endWork();
             connection.start(from, generation);
             connection.status(from);
             LOG.info("timeline={} safekeeper={} follows generation={} from {}", timeline, self.id(), generation, from);
@@ -278,6 +305,7 @@ public final class WalReceiver {
         awaitRoom(connection);
         ReplicationMessage message = connection.receive();
         while (message != null && !isStopped()) {
+            beginWork();
             int taken = 0;
             boolean yielded = false;
             boolean reply = false;
@@ -308,6 +336,7 @@ public final class WalReceiver {
                 healthy();
             }
             awaitRoom(connection);
+            endWork();
             message = connection.receive();
         }
     }

@@ -1,0 +1,4 @@
+@NullMarked
+package io.spg99.lifecycle.database.progress;
+
+import org.jspecify.annotations.NullMarked;

@@ -93,7 +93,7 @@ public final class SystemDatabase {
 
     private record Promised(Base base, int generation) implements Message {}
 
-    /** Triggers a probe. Only the platform uses this database, so no client would report that it hangs. */
+    /** Triggers a probe, also while nobody writes, so that a hang is over before a wake or a takeover needs the journal. */
     private enum Look implements Message {
         INSTANCE
     }

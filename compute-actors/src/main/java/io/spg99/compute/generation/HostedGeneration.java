@@ -33,7 +33,7 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     /** This is longer than a shard takes to move. */
     private static final Duration ADOPTION_LIMIT = Duration.ofSeconds(15);
 
-    /** The next actor needs the journal, and replacing a frozen system database can take 25 s. */
+    /** The next actor needs the journal, and the system database may have to be replaced first. */
     private static final Duration STANDBY_ADOPTION_LIMIT = Duration.ofSeconds(60);
 
     /** A request for the next actor is lost if it reaches the node of the former one. */

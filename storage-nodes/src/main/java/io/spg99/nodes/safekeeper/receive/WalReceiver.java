@@ -270,7 +270,10 @@ public final class WalReceiver {
             Lsn from = log.follow(generation);
             endWork();
             connection.start(from, generation);
+            // The fence may hold this back.
+            beginWork();
             connection.status(from);
+            endWork();
             LOG.info("timeline={} safekeeper={} follows generation={} from {}", timeline, self.id(), generation, from);
             listener.following(this, true);
             stream(connection);

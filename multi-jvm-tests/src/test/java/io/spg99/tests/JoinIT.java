@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * A platform of five machines, each with an address and a directory of its own, from the first node to the first query.
- * It needs no root. In every build, {@code ThreeMachinesIT} and {@code ClusterIT} make the same checks.
+ * It needs no root. {@code ThreeMachinesIT} and {@code ClusterIT} make the same checks.
  */
 @LongRunning
 @Isolated

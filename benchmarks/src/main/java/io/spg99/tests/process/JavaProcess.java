@@ -63,6 +63,11 @@ public final class JavaProcess {
         return sharedOptions(ClassArchive.optionsOfBuild(otherBuild.orElseGet(ClassArchive::jars)));
     }
 
+    /** The same for another build that starts only once, which is faster than making a class archive for it. */
+    public static List<String> optionsForOneStart(String classPath) throws IOException {
+        return sharedOptions(ClassArchive.options(classPath));
+    }
+
     private static List<String> sharedOptions(List<String> classes) {
         List<String> options = new ArrayList<>(ownOptions());
         options.addAll(classes);

@@ -208,17 +208,20 @@ public final class MachineCluster implements AutoCloseable {
 
     /** Gives a machine, while its node does not run, the certificate that it would have if it had joined long ago. */
     public void age(int machine) throws IOException {
-        Path old = Files.createDirectories(root.resolve("old"));
+        age(data(1), data(machine));
+    }
+
+    /** Does the same for any two data directories, of which the first has the CA's key. */
+    public static void age(Path withAuthority, Path data) throws IOException {
+        Path old = Files.createDirectories(data.resolveSibling("old"));
         for (String file : List.of("ca.crt", "ca.key")) {
-            Files.copy(data(1).resolve("pki").resolve(file), old.resolve(file), StandardCopyOption.REPLACE_EXISTING);
+            Files.copy(
+                    withAuthority.resolve("pki").resolve(file), old.resolve(file), StandardCopyOption.REPLACE_EXISTING);
         }
         TlsIdentity made = PlatformPki.open(old, Clock.offset(Clock.systemUTC(), LONG_AGO.negated()))
                 .internal(TlsIdentity.MEMBER);
         for (Path file : List.of(made.key(), made.keyDer(), made.certificate())) {
-            Files.copy(
-                    file,
-                    data(machine).resolve("pki").resolve(file.getFileName()),
-                    StandardCopyOption.REPLACE_EXISTING);
+            Files.copy(file, data.resolve("pki").resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
         }
     }
 

@@ -35,12 +35,8 @@ import io.spg99.tests.process.MachineCluster;
 import io.spg99.tests.process.Machines;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -198,28 +194,6 @@ class ClusterIT {
         }
     }
 
-    /** The machine's node must not be running. */
-    private void ageCertificate(int machine) throws IOException, CertificateException {
-        cluster.age(machine);
-        assertTrue(
-                end(cluster.memberCertificate(machine)).isBefore(Instant.now().plus(Duration.ofDays(365))));
-    }
-
-    private void awaitRenewal(int machine) {
-        Path certificate = cluster.memberCertificate(machine);
-        Awaitility.await(certificate.toString())
-                .atMost(Limits.HANG)
-                .until(() -> end(certificate).isAfter(Instant.now().plus(Duration.ofDays(700))));
-    }
-
-    private static Instant end(Path certificate) throws IOException, CertificateException {
-        try (InputStream in = Files.newInputStream(certificate)) {
-            X509Certificate read =
-                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
-            return read.getNotAfter().toInstant();
-        }
-    }
-
     /** Nothing where that program is not installed. */
     private Optional<PgbenchLedger> startPgbench(String database, Duration length) throws IOException {
         cluster.api(1).post("/v2/tenants/bank/dbs", "{\"name\": \"" + database + "\"}");
@@ -283,6 +257,7 @@ class ClusterIT {
     }
 
     @Test
+    @LongRunning
     @Order(3)
     void whenAllNodesGetThePreviousReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
         backAndForth(InstalledTools.previousRelease(), false);
@@ -340,12 +315,13 @@ class ClusterIT {
                 node.stop();
                 boolean renews = classPath.isEmpty() && RENEWING.contains(machine);
                 if (renews) {
-                    ageCertificate(machine);
+                    cluster.age(machine);
+                    CertificateRenewal.assertDue(cluster.memberCertificate(machine));
                 }
                 node.startAgain(classPath);
                 cluster.awaitAllReady();
                 if (renews) {
-                    awaitRenewal(machine);
+                    CertificateRenewal.await(cluster.memberCertificate(machine));
                 }
                 if (classPath.isEmpty() && machine > MachineCluster.CONTROLS && machine < MachineCluster.GATEWAY) {
                     assertEquals(3, followers("rolling" + restarts), "the next Safekeeper may go: m" + machine);
@@ -477,6 +453,7 @@ class ClusterIT {
      * The replacement of the Safekeepers' machines kills each Pageserver.
      */
     @Test
+    @LongRunning
     @Order(5)
     void whenEachPageserverIsFrozenAndCutOffInTurn_thenNoQueryFailsAndEveryPageIsRight() throws Exception {
         assumeTrue(Program.find("minio").isPresent(), "minio is not installed, and a directory has no page service");

@@ -10,7 +10,6 @@ import io.spg99.tests.RoleClients;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.HttpProbe;
 import io.spg99.tests.process.Metrics;
-import io.spg99.tests.process.NodeLogs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -40,7 +38,6 @@ final class PlannedWork {
     private static final Duration RESTART_PAUSE = Duration.ofMillis(1500);
     private static final Duration FREEZE = Duration.ofSeconds(10);
     private static final Duration FREEZE_PAUSE = Duration.ofSeconds(5);
-    private static final Pattern SYSTEM_START = Pattern.compile("the system database starts after generation (\\d+)");
 
     /** Few enough that the database does not change its size, which would move it before the drain does. */
     private static final int ROLE_CLIENTS_AT_ONCE = 5;
@@ -163,7 +160,7 @@ final class PlannedWork {
     /** The first machine to freeze has the system database. */
     void freezeMachines() throws Exception {
         List<Duration> pauses = new ArrayList<>();
-        int first = systemDatabasesMachine();
+        int first = cluster.systemDatabasesMachine();
         for (int round = 0; round < Rounds.of(1, ThreeMachines.ALL.size()); round++) {
             int machine = (first - 1 + round) % ThreeMachines.ALL.size() + 1;
             try {
@@ -257,17 +254,5 @@ final class PlannedWork {
     private void closeLedgers() {
         ledgers.forEach(Ledger::close);
         ledgers.clear();
-    }
-
-    /** The API does not show the system database, but the node that started it last has the highest generation. */
-    private int systemDatabasesMachine() throws IOException {
-        TreeMap<Integer, Integer> starts = new TreeMap<>();
-        for (int machine : ThreeMachines.ALL) {
-            SYSTEM_START
-                    .matcher(NodeLogs.read(cluster.data(machine)))
-                    .results()
-                    .forEach(start -> starts.put(Integer.parseInt(start.group(1)), machine));
-        }
-        return starts.lastEntry().getValue();
     }
 }

@@ -51,7 +51,15 @@ final class Terminal {
      * @param otherBuild a class path, or empty for this build
      */
     void install(Optional<String> otherBuild) throws IOException {
-        List<String> options = JavaProcess.options(otherBuild);
+        useOptions(JavaProcess.options(otherBuild));
+    }
+
+    /** Does the same without recording the classes. */
+    void installForOneStart(String classPath) throws IOException {
+        useOptions(JavaProcess.optionsForOneStart(classPath));
+    }
+
+    private void useOptions(List<String> options) throws IOException {
         Files.write(
                 javaOptions(), options.stream().map(word -> '"' + word + '"').toList());
     }

@@ -25,6 +25,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -34,7 +36,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -60,6 +64,7 @@ final class ThreeMachines implements AutoCloseable {
     private static final String START = "spg99 node --config node.conf";
     private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
     private static final Duration CLIENTS_PAUSE = Duration.ofMillis(50);
+    private static final Pattern SYSTEM_START = Pattern.compile("the system database starts after generation (\\d+)");
 
     /** How late a node's heartbeats may be. */
     enum FailureDetector {
@@ -375,6 +380,15 @@ final class ThreeMachines implements AutoCloseable {
         machines.thaw(machine);
     }
 
+    /** No packet reaches the machine, and no sender is told so. */
+    void cut(int machine) throws IOException {
+        machines.cut(machine);
+    }
+
+    void heal(int machine) throws IOException {
+        machines.heal(machine);
+    }
+
     /** No packet reaches the bucket's machine, and no sender is told so. */
     void cutBucket() throws IOException {
         machines.cut(STORAGE);
@@ -439,6 +453,20 @@ final class ThreeMachines implements AutoCloseable {
         assertEquals(201, made.status(), made::toString);
     }
 
+    /** Removes a database, so that later steps neither wake nor recover it. */
+    void purge(String database) {
+        ApiClient.Answer deleted =
+                api(1).delete("/v2/tenants/" + TENANT + "/dbs/" + database + "?force=true&purge=true");
+        assertEquals(2, deleted.status() / 100, deleted::toString);
+    }
+
+    Connection connect(String database, int gateway) throws SQLException {
+        return DriverManager.getConnection(
+                jdbcUrl(database, gateway),
+                dsn().json().path("user").asText(),
+                dsn().json().path("password").asText());
+    }
+
     /** A ledger that has no tables yet and is not started. */
     Ledger ledger(String database, int... gateways) {
         return new Ledger(
@@ -473,6 +501,18 @@ final class ThreeMachines implements AutoCloseable {
                 .path("worker_id")
                 .asText();
         return Integer.parseInt(worker.substring("db".length()));
+    }
+
+    /** The API does not show the system database, but the node that started it last has the highest generation. */
+    int systemDatabasesMachine() throws IOException {
+        TreeMap<Integer, Integer> starts = new TreeMap<>();
+        for (int machine : ALL) {
+            SYSTEM_START
+                    .matcher(NodeLogs.read(data(machine)))
+                    .results()
+                    .forEach(start -> starts.put(Integer.parseInt(start.group(1)), machine));
+        }
+        return starts.lastEntry().getValue();
     }
 
     @Override

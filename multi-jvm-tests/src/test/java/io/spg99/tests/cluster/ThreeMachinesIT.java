@@ -83,6 +83,13 @@ class ThreeMachinesIT {
     }
 
     @Test
+    @Order(4)
+    void whenAMachineGetsThePreviousReleaseAndThenThisOneAgain_thenItsClientsReconnectAndNoTransactionFails()
+            throws Exception {
+        new MixedReleases(cluster).goBackAndForth();
+    }
+
+    @Test
     @LongRunning
     @Order(4)
     void whenTheClusterIsUpgradedFromThePreviousRelease_thenNothingIsLost() throws Exception {
@@ -104,6 +111,12 @@ class ThreeMachinesIT {
     void whenTheClusterIsUpgradedFromFormatThreeAndGetsASecondGroup_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatThree(), "upgraded");
         new SecondGroup(cluster).addUseAndRemove();
+    }
+
+    @Test
+    @Order(6)
+    void whenAPageserverIsFrozenAndCutOff_thenNoQueryFailsAndEveryPageIsRight() throws Exception {
+        new PageserverOutage(cluster).survive();
     }
 
     @Test
@@ -146,6 +159,12 @@ class ThreeMachinesIT {
 
     @Test
     @Order(12)
+    void whenTheWritersMachineIsLost_thenTheStandbyTakesOver() throws Exception {
+        LostWritersMachine.takeOver(cluster);
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

@@ -18,7 +18,7 @@ import java.util.Set;
 final class Upgrade {
 
     /** The SQLSTATE with which a Gateway that stops disconnects its clients. */
-    private static final String GOING = "57P01";
+    static final String GOING = "57P01";
 
     private final ThreeMachines cluster;
     private final Optional<String> otherBuild;

@@ -49,13 +49,18 @@ final class Change {
         return files.contains(test.file());
     }
 
+    /** A change of the build counts for every module. */
+    boolean editsModuleOf(TestSource test) {
+        return editsBuild() || editsAny(test.file().module() + "/");
+    }
+
     /** Whether a changed path begins with one of these texts. */
-    boolean editsAny(String... prefixes) {
+    private boolean editsAny(String... prefixes) {
         return files.stream().anyMatch(file -> Stream.of(prefixes).anyMatch(file.path()::startsWith));
     }
 
     /** Whether the build's rules or the versions of its libraries may have changed. */
-    boolean editsBuild() {
+    private boolean editsBuild() {
         return editsAny("pom.xml", ".mvn/");
     }
 
@@ -81,7 +86,17 @@ final class Change {
                 .count();
     }
 
-    boolean editsFileNamed(String name) {
-        return names.contains(name);
+    long classesNamedBy(TestSource test) {
+        return test.words().stream().filter(names::contains).count();
+    }
+
+    /** Returns the options of Maven with which Error Prone checks the changed files, or all after a change of the build. */
+    List<String> errorProneOptions() {
+        if (editsBuild()) {
+            return List.of();
+        }
+        return List.of(project.classNames().stream()
+                .filter(name -> !names.contains(name))
+                .collect(Collectors.joining("|", "-Derror-prone.files=-XepExcludedPaths:.*/(", ")[.]java")));
     }
 }

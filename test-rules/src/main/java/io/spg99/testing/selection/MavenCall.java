@@ -48,6 +48,12 @@ record MavenCall(List<TestSource> classes, List<String> options) {
                 classes, Stream.concat(options.stream(), moreOptions.stream()).toList());
     }
 
+    /** Whether a class runs on the machines of a {@code Lab}, whose file systems take minutes to install. */
+    boolean needsLab() {
+        return classes.stream()
+                .anyMatch(test -> test.isIntegrationTest() && test.words().contains("Lab"));
+    }
+
     /** Writes {@code NAME.options} and {@code NAME.classes}, with one entry on each line, unless the call has no class. */
     void write(Path directory, String name) throws IOException {
         if (!classes.isEmpty()) {

@@ -3,7 +3,6 @@ package io.spg99.testing.selection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** The tests of {@code .ci/quick}: those that a change touches. */
 final class QuickRun {
@@ -43,10 +42,7 @@ final class QuickRun {
             return change.touches(test) && test.has(method -> !method.isForReleaseOnly());
         }
         return !test.isLong()
-                && (WHOLE_PROJECT.contains(test.name())
-                        || change.touches(test)
-                        || change.editsBuild()
-                        || change.editsAny(test.file().module() + "/"));
+                && (WHOLE_PROJECT.contains(test.name()) || change.touches(test) || change.editsModuleOf(test));
     }
 
     MavenCall chosen() {
@@ -61,13 +57,7 @@ final class QuickRun {
     }
 
     private MavenCall call(List<TestSource> tests) {
-        MavenCall call = MavenCall.of(tests, method -> !method.isForReleaseOnly());
-        if (change.editsBuild()) {
-            return call;
-        }
-        return call.with(List.of(project.classNames().stream()
-                .filter(name -> !change.editsFileNamed(name))
-                .collect(Collectors.joining("|", "-Derror-prone.files=-XepExcludedPaths:.*/(", ")[.]java"))));
+        return MavenCall.of(tests, method -> !method.isForReleaseOnly()).with(change.errorProneOptions());
     }
 
     List<String> description() {

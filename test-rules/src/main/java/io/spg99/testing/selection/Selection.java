@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * The program of {@code .ci/run} and {@code .ci/quick}: {@code Selection run|quick DIRECTORY}, in the root of the project.
- * It reads the paths in the file {@code changed} of that directory, writes each {@link MavenCall} there, and prints its
- * choice.
+ * It reads the paths in the file {@code changed} of that directory, writes each {@link MavenCall} and the options of
+ * {@code .ci/install} there, and prints its choice.
  */
 public final class Selection {
 
@@ -17,17 +17,21 @@ public final class Selection {
     public static void main(String[] arguments) throws IOException {
         Project project = Project.read(Path.of("").toAbsolutePath());
         Path directory = Path.of(arguments[1]);
-        List<String> changed = Files.readAllLines(directory.resolve("changed"));
+        Change change = new Change(project, Files.readAllLines(directory.resolve("changed")));
+        MavenCall chosen;
         if (arguments[0].equals("quick")) {
-            QuickRun run = new QuickRun(project, new Change(project, changed));
-            run.chosen().write(directory, "chosen");
+            QuickRun run = new QuickRun(project, change);
+            chosen = run.chosen();
             run.repeated().write(directory, "repeated");
             run.description().forEach(System.out::println);
         } else {
-            CiRun run = new CiRun(project, changed);
-            run.fixed().write(directory, "fixed");
-            run.added().write(directory, "added");
+            CiRun run = new CiRun(project, change);
+            chosen = run.chosen();
             run.description().forEach(System.out::println);
         }
+        chosen.write(directory, "chosen");
+        Files.write(
+                directory.resolve("install.options"),
+                chosen.needsLab() ? List.of("--no-older-releases") : List.of("--no-older-releases", "--no-lab"));
     }
 }

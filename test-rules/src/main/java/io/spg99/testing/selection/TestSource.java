@@ -68,6 +68,11 @@ record TestSource(ProjectFile file, List<TestMethod> methods, Set<String> words)
         return name().endsWith("Test");
     }
 
+    /** Whether a plain {@code mvn verify} runs no test of this class. A subclass may have only the mark and no methods. */
+    boolean isSlow() {
+        return words.contains("Slow") && !has(TestMethod::isQuick);
+    }
+
     /** Whether {@code -Pall} runs no test of this class. */
     boolean isLong() {
         return !methods.isEmpty() && methods.stream().allMatch(TestMethod::isLong);

@@ -73,7 +73,16 @@ class CiCoverageTest {
         }
         assertEquals(List.of(), wrong);
 
-        List<String> fixed = SelectionTest.selectors(new CiRun(project, List.of()).fixed(), "it.test");
+        MavenCall unchanged = new CiRun(project, new Change(project, List.of())).chosen();
+        List<String> excluded = SelectionTest.excluded(unchanged);
+        assertFalse(excluded.isEmpty());
+        assertEquals(
+                List.of(),
+                tests.stream()
+                        .filter(test -> project.isPromised(test) && excluded.contains(test.className()))
+                        .toList());
+
+        List<String> fixed = SelectionTest.selectors(unchanged, "it.test");
         assertEquals(
                 List.of(),
                 project.integrationTests().stream()
@@ -81,6 +90,13 @@ class CiCoverageTest {
                         .filter(test ->
                                 project.isPromised(test) && fixed.stream().noneMatch(test::matches))
                         .toList());
+    }
+
+    @Test
+    void everyClassThatARunNamesItselfExists() {
+        Set<String> classes = project.tests().stream().map(TestSource::name).collect(Collectors.toSet());
+        assertTrue(classes.containsAll(CiRun.MAIN_FEATURES));
+        assertTrue(classes.containsAll(QuickRun.WHOLE_PROJECT));
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -90,43 +91,97 @@ class SelectionTest {
     }
 
     private static CiRun ci(String... changed) {
-        return new CiRun(PROJECT, List.of(changed));
+        return new CiRun(PROJECT, new Change(PROJECT, List.of(changed)));
     }
 
     private static QuickRun quick(String... changed) {
         return new QuickRun(PROJECT, new Change(PROJECT, List.of(changed)));
     }
 
-    @Test
-    void whateverHasChanged_thenTheFixedSetHasAllUnitTests_andThePromisedAndQuickIntegrationTests() {
-        MavenCall fixed = ci().fixed();
+    private static Project with(Stream<TestSource> more, String... promised) {
+        return new Project(
+                PROJECT.classNames(),
+                Stream.concat(PROJECT.sources().stream(), more).toList(),
+                PROJECT.subjects(),
+                List.of(promised));
+    }
 
-        assertEquals(List.of("FaultsIT#promised", "MainIT"), selectors(fixed, "it.test"));
-        assertEquals("", value(fixed, "test"));
-        assertEquals(fixed, ci(POOL, PLATFORM + "PoolIT.java").fixed());
-        assertTrue(isChecked(fixed, "/" + CSV));
+    /** Returns the unit test classes that Maven is told to leave out. */
+    static List<String> excluded(MavenCall call) {
+        return selectors(call, "surefire.excludes").stream()
+                .filter(name -> name.endsWith(".java"))
+                .map(name -> name.replace(".java", ""))
+                .toList();
     }
 
     @Test
-    void givenChangedClasses_thenCiAddsTheirOtherTests_butNoneThatIsForTheReleaseRun() {
-        MavenCall added = ci(files("FaultsIT", "MainIT", "SoakIT", "UpgradeIT", "WithoutRowIT"))
-                .added();
+    void whateverHasChanged_thenCiRunsThePromisedAndQuickIntegrationTests_andNamesTheOtherChangedOnes() {
+        CiRun run = ci(POOL, PLATFORM + "PoolIT.java", PLATFORM + "MainIT.java");
 
-        assertEquals(List.of("FaultsIT#other", "UpgradeIT#fromPrevious", "WithoutRowIT"), selectors(added, "it.test"));
-        assertEquals(List.of("NoTest"), selectors(added, "test"));
+        assertEquals(List.of("FaultsIT#promised", "MainIT"), selectors(ci().chosen(), "it.test"));
+        assertEquals(List.of("FaultsIT#promised", "MainIT"), selectors(run.chosen(), "it.test"));
+        assertTrue(run.description().getLast().endsWith("fixed set: PoolIT"));
     }
 
     @Test
-    void givenAChangedSubjectOrFixture_thenCiAddsNothing() {
-        assertEquals(List.of(), ci(POOL, PLATFORM + "Ledger.java").added().classes());
+    void aSlowUnitTestRunsInCiOnlyIfItsModuleOrTheBuildHasChanged() {
+        MavenCall elsewhere = ci(CSV).chosen();
+
+        assertEquals("", value(elsewhere, "test"));
+        assertEquals("**/*$*,app/pool/LeakTest.java", value(elsewhere, "surefire.excludes"));
+        assertEquals(
+                "FaultsIT MainIT ManualTest SqlTest KeyTest LoginTest TlsTest",
+                TestSource.names(elsewhere.classes().stream()));
+        for (String changed : List.of(POOL, "gateway/pom.xml", "pom.xml")) {
+            MavenCall call = ci(changed).chosen();
+            assertEquals(List.of(), excluded(call));
+            assertTrue(TestSource.names(call.classes().stream()).endsWith("LeakTest"));
+        }
     }
 
     @Test
-    void givenMoreChangedClassesThanTheLimit_thenCiAddsTheNewest_andNamesTheOthers() {
-        CiRun run = ci(files("WithoutRowIT", "PoolIT", "WithoutRowIT", "UpgradeIT", "FaultsIT", "CsvIT"));
+    void givenNoChange_thenCiRunsTheSlowTestsOfGuaranteesMainFeaturesAndTheWholeProject() {
+        Project project = with(
+                Stream.of(
+                        source(PLATFORM + "SleepIT", "@Slow", "sleeps", "@LongRunning", "sleepsLong"),
+                        source(PLATFORM + "PublicSignaturesTest", "@Slow", "links"),
+                        source(PLATFORM + "PartlySlowTest", "", "quick", "@Slow", "slow"),
+                        source(PLATFORM + "SubclassTest", "@Slow")),
+                "LeakTest#leaks");
 
-        assertEquals("WithoutRowIT PoolIT UpgradeIT", TestSource.names(run.added().classes().stream()));
-        assertTrue(run.description().getLast().endsWith("yourself: FaultsIT CsvIT"));
+        MavenCall call = new CiRun(project, new Change(project, List.of())).chosen();
+
+        assertEquals(List.of("SubclassTest"), excluded(call));
+        assertEquals(List.of("MainIT", "SleepIT#sleeps"), selectors(call, "it.test"));
+    }
+
+    @Test
+    void givenMoreSlowUnitTestsThanTheLimit_thenCiRunsTheChangedAndTheNearest_andNamesTheOthers() {
+        String directory = "api/src/test/java/app/";
+        Project project = with(Stream.concat(
+                IntStream.rangeClosed(1, CiRun.SLOW_UNIT_CLASSES)
+                        .mapToObj(number -> source(directory + "Far" + number + "Test", "@Slow", "works")),
+                Stream.of(
+                        source(directory + "NearTest", "@Slow", "works", "Csv.parse();"),
+                        source(directory + "ChangedTest", "@Slow", "works"))));
+
+        CiRun run = new CiRun(project, new Change(project, List.of(CSV, directory + "ChangedTest.java")));
+
+        String last = "Far%dTest Far%dTest".formatted(CiRun.SLOW_UNIT_CLASSES - 1, CiRun.SLOW_UNIT_CLASSES);
+        assertEquals("LeakTest " + last, String.join(" ", excluded(run.chosen())));
+        assertTrue(run.description().stream().anyMatch(line -> line.endsWith("for them: " + last)));
+    }
+
+    @Test
+    void theLabIsInstalledOnlyIfAChosenClassUsesIt() {
+        Project project = with(Stream.of(source(PLATFORM + "DockerIT", "@Slow", "runs", "Lab.open();")));
+
+        assertTrue(new QuickRun(project, new Change(project, List.of(files("DockerIT"))))
+                .chosen()
+                .needsLab());
+        assertFalse(new QuickRun(project, new Change(project, List.of(POOL)))
+                .chosen()
+                .needsLab());
     }
 
     @Test
@@ -168,13 +223,16 @@ class SelectionTest {
     }
 
     @Test
-    void inAQuickRun_errorProneChecksChangedFiles_andAllAfterAChangeOfTheBuild() {
+    void errorProneChecksChangedFiles_andAllAfterAChangeOfTheBuild() {
         for (String name : List.of("Agent", "CsvRoutes", "Node", "package-info")) {
             String path = "/home/Alice/api/src/main/java/app/" + name + ".java";
             assertFalse(isChecked(quick(CSV).chosen(), path));
+            assertFalse(isChecked(ci(CSV).chosen(), path));
             assertTrue(isChecked(quick("pom.xml").chosen(), path));
+            assertTrue(isChecked(ci("pom.xml").chosen(), path));
         }
         assertTrue(isChecked(quick(POOL, CSV).chosen(), "/" + CSV));
+        assertTrue(isChecked(ci(POOL, CSV).chosen(), "/" + CSV));
     }
 
     private static boolean isChecked(MavenCall call, String path) {

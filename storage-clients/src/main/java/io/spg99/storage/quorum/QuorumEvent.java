@@ -34,10 +34,10 @@ public sealed interface QuorumEvent {
     /**
      * Answers {@link QuorumCommand.Survey}.
      *
-     * @param flushed where the WAL of each Safekeeper ends that has answered
-     * @param unable  the Safekeepers that would not store the writer's WAL now, each with a predicate such as "is full"
+     * @param received how far WAL has arrived at each Safekeeper that has answered; it need not be durable yet
+     * @param unable   the Safekeepers that would not store the writer's WAL now, each with a predicate such as "is full"
      */
-    record Surveyed(int generation, Map<SafekeeperId, Lsn> flushed, Map<SafekeeperId, String> unable)
+    record Surveyed(int generation, Map<SafekeeperId, Lsn> received, Map<SafekeeperId, String> unable)
             implements QuorumEvent {}
 
     /**

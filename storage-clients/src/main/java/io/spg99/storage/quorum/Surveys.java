@@ -6,6 +6,7 @@ import io.spg99.storage.wal.Lsn;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,7 @@ final class Surveys {
 
     /** @param answers to a request that was sent to all acceptors a moment ago */
     QuorumEvent.Surveyed survey(List<Position> answers) {
-        Map<SafekeeperId, Lsn> flushed = new HashMap<>();
+        Map<SafekeeperId, Lsn> received = new HashMap<>();
         Map<SafekeeperId, String> unable = new HashMap<>();
         for (SafekeeperId seat : SafekeeperId.ALL) {
             Acceptor acceptor = proposer.acceptors.get(seat);
@@ -44,11 +45,11 @@ final class Surveys {
                     .findAny()
                     .orElse(null);
             if (answer != null) {
-                flushed.put(seat, answer.flushed());
+                received.put(seat, Objects.requireNonNullElse(answer.arriving(), answer.flushed()));
             }
             obstacle(acceptor, answer).ifPresent(text -> unable.put(seat, text));
         }
-        return new QuorumEvent.Surveyed(proposer.generation(), flushed, unable);
+        return new QuorumEvent.Surveyed(proposer.generation(), received, unable);
     }
 
     private Optional<String> obstacle(Acceptor acceptor, @Nullable Position answer) {

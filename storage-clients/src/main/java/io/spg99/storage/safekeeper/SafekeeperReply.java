@@ -49,7 +49,8 @@ public sealed interface SafekeeperReply extends StorageMessage {
                         it.full(),
                         it.source(),
                         it.diskAmple(),
-                        it.stalled());
+                        it.stalled(),
+                        it.arriving());
             case Stranded at -> new Stranded(seat, at.timeline(), at.generation(), at.flushed());
             case Detached detached -> new Detached(seat, detached.timeline(), detached.generation());
             case Restored restored -> new Restored(seat, restored.timeline(), restored.source());
@@ -110,6 +111,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
      * @param source     where it serves WAL, which a restart can change; earlier releases leave it out
      * @param diskAmple  its disk has room for a long gap between checkpoints; earlier releases leave it out
      * @param stalled    it has not listened to the writer for a while, because it waits for its disk or a peer
+     * @param arriving   how far WAL has arrived beyond {@code flushed}, which stands still within a large record
      */
     record Position(
             SafekeeperId safekeeper,
@@ -121,7 +123,8 @@ public sealed interface SafekeeperReply extends StorageMessage {
             boolean full,
             @Nullable WalSource source,
             boolean diskAmple,
-            boolean stalled)
+            boolean stalled,
+            @Nullable Lsn arriving)
             implements SafekeeperReply {
 
         /** A report of a Safekeeper that is not stalled. */
@@ -135,7 +138,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
                 boolean full,
                 @Nullable WalSource source,
                 boolean diskAmple) {
-            this(safekeeper, timeline, promised, generation, flushed, following, full, source, diskAmple, false);
+            this(safekeeper, timeline, promised, generation, flushed, following, full, source, diskAmple, false, null);
         }
 
         /** A report of a Safekeeper whose disk has room. */

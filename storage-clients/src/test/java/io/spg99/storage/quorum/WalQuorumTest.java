@@ -878,21 +878,24 @@ class WalQuorumTest {
             if (command instanceof SafekeeperCommand.GetPosition get) {
                 get.replyTo()
                         .tell(new SafekeeperReply.Position(
-                                seat, TIMELINE, 2, 2, at(150), true, full, null, true, stalled));
+                                seat, TIMELINE, 2, 2, at(150), true, full, null, true, stalled, at(190)));
             }
             return Behaviors.same();
         })));
     }
 
-    private void awaitSurvey(Map<SafekeeperId, String> unable) {
-        Awaitility.await().untilAsserted(() -> {
-            quorum.tell(new QuorumCommand.Survey(2));
-            QuorumEvent event = owner.receiveMessage();
-            while (event instanceof QuorumEvent.Waiting) {
-                event = owner.receiveMessage();
-            }
-            assertEquals(unable, ((QuorumEvent.Surveyed) event).unable());
-        });
+    private QuorumEvent.Surveyed awaitSurvey(Map<SafekeeperId, String> unable) {
+        return Awaitility.await()
+                .until(
+                        () -> {
+                            quorum.tell(new QuorumCommand.Survey(2));
+                            QuorumEvent event = owner.receiveMessage();
+                            while (event instanceof QuorumEvent.Waiting) {
+                                event = owner.receiveMessage();
+                            }
+                            return (QuorumEvent.Surveyed) event;
+                        },
+                        survey -> survey.unable().equals(unable));
     }
 
     @Test
@@ -905,5 +908,16 @@ class WalQuorumTest {
         answerWith(SK2, true, false);
         answerWith(SK3, false, false);
         awaitSurvey(Map.of(SK2, "is full", SK3, "lacks earlier WAL"));
+    }
+
+    @Test
+    void givenALargeRecordThatIsStillArriving_thenASurveyShowsHowFarItHasCome() {
+        followed(2);
+        answerWith(SK1, false, false);
+        answerWith(SK2, false, false);
+
+        assertEquals(
+                Map.of(SK1, at(190), SK2, at(190)),
+                awaitSurvey(Map.of(SK3, "does not answer")).received());
     }
 }

@@ -849,6 +849,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     }
 
     private SafekeeperReply.Position position(TimelineLog open) {
+        Lsn received = receiver == null ? Lsn.ZERO : receiver.received();
         TimelineLog.View view = open.view();
         return new SafekeeperReply.Position(
                 id,
@@ -860,7 +861,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 following && open.isFull(world.maxWal()),
                 world.source().get(),
                 !following || !open.isDiskTight(),
-                receiver != null && receiver.isStalled());
+                receiver != null && receiver.isStalled(),
+                received.isAfter(view.flushed()) ? received : null);
     }
 
     private void onGetPosition(SafekeeperCommand.GetPosition get) {

@@ -42,7 +42,7 @@ final class Stall {
     private static final int FULL_BLAME = EXCUSE * EXCUSE;
 
     private final int blameLimit;
-    private final Map<SafekeeperId, Lsn> flushed = new HashMap<>();
+    private final Map<SafekeeperId, Lsn> received = new HashMap<>();
 
     private Optional<Probed> report = Optional.empty();
     private int checksSinceReport;
@@ -69,7 +69,7 @@ final class Stall {
     }
 
     Verdict check(Surveyed survey) {
-        boolean storing = notePositions(survey.flushed());
+        boolean storing = notePositions(survey.received());
         boolean hasQuorum = SafekeeperId.ALL.size() - survey.unable().size() >= SafekeeperId.QUORUM;
         checksSinceReport++;
         checksWithoutProgress = storing ? 0 : checksWithoutProgress + 1;
@@ -91,12 +91,12 @@ final class Stall {
 
     /** Returns true if commits have come nearer. That is not so if only the Safekeeper that is ahead has got more WAL. */
     private boolean notePositions(Map<SafekeeperId, Lsn> now) {
-        Lsn highest = flushed.values().stream().reduce(Lsn.ZERO, Lsn::max);
+        Lsn highest = received.values().stream().reduce(Lsn.ZERO, Lsn::max);
         List<Lsn> advancedFrom = now.entrySet().stream()
-                .filter(its -> its.getValue().isAfter(flushed.getOrDefault(its.getKey(), its.getValue())))
-                .map(its -> flushed.getOrDefault(its.getKey(), Lsn.ZERO))
+                .filter(its -> its.getValue().isAfter(received.getOrDefault(its.getKey(), its.getValue())))
+                .map(its -> received.getOrDefault(its.getKey(), Lsn.ZERO))
                 .toList();
-        flushed.putAll(now);
+        received.putAll(now);
         return advancedFrom.size() >= SafekeeperId.QUORUM
                 || advancedFrom.stream().anyMatch(highest::isAfter);
     }

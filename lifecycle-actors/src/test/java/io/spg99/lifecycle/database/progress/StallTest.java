@@ -102,7 +102,8 @@ class StallTest {
 
     @Test
     void givenTwoSafekeepersThatCannotStore_thenNoWriterIsReplaced_andTheCauseNamesThem() {
-        Surveyed survey = new Surveyed(2, STILL.flushed(), Map.of(SK3, "is full", SK2, "waits for its disk or a peer"));
+        Surveyed survey =
+                new Surveyed(2, STILL.received(), Map.of(SK3, "is full", SK2, "waits for its disk or a peer"));
         assertEquals(NEVER, replacedAt(Optional.of(waitsAt(Stage.LOGIN)), check -> survey, 7));
         assertEquals(new Verdict.Wait(Optional.empty()), last);
 

@@ -103,6 +103,9 @@ public final class WalReceiver {
     /** Since when the thread has been at work on its log; empty while it waits for the writer. */
     private volatile OptionalLong workingSince = OptionalLong.empty();
 
+    /** It never goes back, so a stream that breaks at the same place again and again makes no progress. */
+    private volatile Lsn received = Lsn.ZERO;
+
     private String lastTrouble = "";
 
     /** @param maxWal bytes of WAL at which no more is taken, see {@link TimelineLog#isFull} */
@@ -177,6 +180,11 @@ public final class WalReceiver {
     public boolean isStalled() {
         OptionalLong since = workingSince;
         return since.isPresent() && threads.nanoTime() - since.getAsLong() > STALL.toNanos();
+    }
+
+    /** Returns the end of the bytes that the writer has sent, whether or not they are durable or end with a record. */
+    public Lsn received() {
+        return received;
     }
 
     private void beginWork() {
@@ -315,8 +323,10 @@ public final class WalReceiver {
             while (message != null) {
                 switch (message) {
                     case ReplicationMessage.Wal wal -> {
-                        taken += wal.bytes().remaining();
+                        int length = wal.bytes().remaining();
+                        taken += length;
                         log.append(generation, wal.at(), wal.bytes());
+                        received = Lsn.max(received, wal.at().plus(length));
                     }
                     case ReplicationMessage.Keepalive alive -> reply |= alive.replyRequested();
                 }

@@ -330,12 +330,12 @@ public final class WalReceiver {
                     }
                     case ReplicationMessage.Keepalive alive -> reply |= alive.replyRequested();
                 }
-                message = taken < MOST_PER_SYNC ? connection.poll() : null;
+                message = taken < MOST_PER_SYNC ? poll(connection) : null;
                 if (message == null && taken > 0 && taken < MOST_PER_SYNC && !yielded) {
                     // When CPUs are scarce, backends that are about to commit run first, and one sync covers them too.
                     yielded = true;
                     Thread.yield();
-                    message = connection.poll();
+                    message = poll(connection);
                 }
             }
             if (taken > 0 || reply) {
@@ -352,6 +352,14 @@ public final class WalReceiver {
             endWork();
             message = connection.receive();
         }
+    }
+
+    /** Waits for the rest of a message that has begun to arrive. That wait is the writer's fault. */
+    private @Nullable ReplicationMessage poll(ReplicationConnection connection) throws ReplicationException {
+        endWork();
+        ReplicationMessage message = connection.poll();
+        beginWork();
+        return message;
     }
 
     /**

@@ -101,4 +101,12 @@ class WalReceiverTest implements Threads {
         assertEquals(wal.base().end(), log.view().flushed());
         assertEquals(half, receiver.received());
     }
+
+    /** A writer can hang in the middle of a message, and a poll then waits for the rest. */
+    @Test
+    void aWaitForTheWriterIsNoStall_butAnAcknowledgementThatIsHeldBackIs() {
+        assertEquals(false, stalledIn.get("receive"));
+        assertEquals(false, stalledIn.get("poll"));
+        assertEquals(true, stalledIn.get("status"));
+    }
 }

@@ -636,6 +636,21 @@ class StandbyTest {
     }
 
     @Test
+    void givenABacklog_whenTheActorIsLost_thenTheNextOneWaitsForAsLongAsTheStandbyProgresses() {
+        follows();
+        world.keepsCandidates.set(true);
+        world.restart();
+        world.generation.expectMessageClass(GenerationCommand.SetLimits.class);
+        promised(world.expectPrepareOf(3), END.plus(20 * MB));
+        replayed(3, END);
+
+        replays(0, MB / 2, 40);
+
+        world.generation.expectNoMessage(Duration.ZERO);
+        promoted();
+    }
+
+    @Test
     void whenTheActorIsLostDuringTheTakeover_thenTheNextOneGetsNoPromiseForTheSameNumber() {
         follows();
         world.keepsCandidates.set(true);

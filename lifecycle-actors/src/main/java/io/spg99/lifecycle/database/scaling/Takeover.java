@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * Decides how long a standby gets to replay its backlog after its writer was lost. It may go on for as long as it makes
- * progress, unless an ordinary start would be faster.
+ * progress, unless an ordinary start is known to be faster.
  */
 final class Takeover {
 
@@ -74,6 +74,6 @@ final class Takeover {
         first = Optional.of(new Report(last, now));
         double restMillis = (double) elapsed.toMillis() * end.get().minus(last) / last.minus(from.replayed());
         // The estimate of an ordinary start can be too high, so only half of it counts.
-        return restMillis > recovery.toMillis() / 2.0 ? Verdict.TOO_SLOW : verdict;
+        return recovery.isPositive() && restMillis > recovery.toMillis() / 2.0 ? Verdict.TOO_SLOW : verdict;
     }
 }

@@ -291,6 +291,48 @@ class StandbyTest {
     }
 
     @Test
+    void givenNoNodeThatTakesAStandby_thenTheRecordSaysSoUntilOneStarts() {
+        follows();
+        world.hasOpenNode.set(false);
+        world.report(new GenerationEvent.Ended(3, false, "disk full"));
+        seconds(5);
+
+        String error = view().lastError().orElseThrow();
+        assertTrue(error.startsWith("the database has no standby: no compute node "), error);
+        assertTrue(error.endsWith("; the last standby has failed: disk full"), error);
+
+        world.hasOpenNode.set(true);
+        starts(4);
+        assertEquals(Optional.empty(), view().lastError());
+    }
+
+    @Test
+    void givenNoNodeForTheFirstStandby_thenTheRecordSaysSoUntilTheSettingIsOff() {
+        world.hasOpenNode.set(false);
+        seconds(2);
+        assertTrue(view().lastError().orElseThrow().contains("no compute node "));
+
+        change(Samples.TUNABLES);
+
+        assertEquals(Optional.empty(), view().lastError());
+    }
+
+    @Test
+    void givenAStandbyThatDoesNotCatchUp_thenTheRecordSaysSoAfterAMinute() {
+        starts(3);
+        reportsFor(59, Lsn.ZERO);
+        assertEquals(Optional.empty(), view().lastError());
+
+        reportsFor(2, Lsn.ZERO);
+        assertEquals(
+                Optional.of("the database has no standby: it started more than 60 s ago, and has not caught up"),
+                view().lastError());
+
+        replayed(3, END);
+        assertEquals(Optional.empty(), view().lastError());
+    }
+
+    @Test
     void givenNoMemory_thenTheStandbyWaitsUntilAnotherNodeHasSome() {
         starts(3);
         // A wake could get the memory of the other nodes' standbys.
@@ -413,6 +455,7 @@ class StandbyTest {
         }
         seconds(5);
         assertTrue(world.started.stream().noneMatch(GenerationSpec::standby));
+        assertTrue(view().lastError().orElseThrow().contains("disk full"), view().lastError()::toString);
 
         change(ON);
 

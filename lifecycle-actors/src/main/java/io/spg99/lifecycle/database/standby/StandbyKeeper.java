@@ -94,6 +94,10 @@ public final class StandbyKeeper {
 
     private int failures;
     private String lastFailure = "";
+
+    /** Why no standby could start when that was last considered. */
+    private Optional<String> obstacle = Optional.empty();
+
     private boolean avoidsBestNode;
 
     /** Whether the last round of checks has found a better node for the running standby. */
@@ -155,6 +159,7 @@ public final class StandbyKeeper {
             discard();
             start = Start.NONE;
             failures = 0;
+            obstacle = failedChange(database);
         } else if (running.isEmpty() && start == Start.NONE) {
             start = Start.PAUSING;
             actor.timers()
@@ -165,6 +170,16 @@ public final class StandbyKeeper {
         running.ifPresent(
                 standby -> storage.walOfWriter(database).ifPresent(wal -> standby.onQuorum(wal.end(), actor.now())));
         publish(database);
+    }
+
+    /** The other reasons for which a database with the setting wants no standby end by themselves. */
+    private static Optional<String> failedChange(Existing database) {
+        return database.scaling()
+                .failure()
+                .filter(any ->
+                        isOn(database) && database.needsOtherServer() && database.scaleState() == ScaleState.FAILED)
+                .map(reason -> "it waits for a change of logical_replication or preload_libraries, which has failed: "
+                        + reason);
     }
 
     private HandoffTimings timings() {
@@ -198,7 +213,10 @@ public final class StandbyKeeper {
         boolean keepsFailing = failures >= LASTING_FAILURES
                 && running.filter(StandbyProgress::isFollowing).isEmpty();
         return running.flatMap(StandbyProgress::lackOfRoom)
+                .or(() -> obstacle.map(
+                        reason -> failures == 0 ? reason : reason + "; the last standby has failed: " + lastFailure))
                 .or(() -> keepsFailing ? Optional.of(lastFailure) : Optional.empty())
+                .or(() -> running.flatMap(StandbyProgress::slowStart))
                 .map(reason -> "the database has no standby: " + reason);
     }
 
@@ -222,12 +240,22 @@ public final class StandbyKeeper {
         });
     }
 
+    /** Also notes the {@link #obstacle}. */
     private boolean canStart(Existing database) {
-        return isWanted(database)
-                && storage.walOfWriter(database).isPresent()
-                && actor.services()
+        obstacle = findObstacle(database);
+        return isWanted(database) && obstacle.isEmpty();
+    }
+
+    private Optional<String> findObstacle(Existing database) {
+        if (storage.walOfWriter(database).isEmpty()) {
+            return Optional.of("the Safekeepers have not reported the end of the WAL");
+        }
+        return actor.services()
                         .relocation()
-                        .hasOpenNode(actor.id(), database.made().image(), OptionalInt.empty());
+                        .hasOpenNode(actor.id(), database.made().image(), OptionalInt.empty())
+                ? Optional.empty()
+                : Optional.of("no compute node can run one, because each is drained, has a problem such as a full disk,"
+                        + " or lacks the database's build of PostgreSQL");
     }
 
     public void onProjected(Outcome<?> outcome) {

@@ -19,6 +19,9 @@ final class StandbyProgress {
     /** A new standby begins at the newest snapshot, so it is better than one that stays behind that. */
     static final int MOST_CHECKS_BEHIND = 30;
 
+    /** Users hear of a start that takes more checks. */
+    private static final int USUAL_CHECKS_TO_CATCH_UP = 60;
+
     /** A standby follows once its lag has been this small. */
     private static final Duration CAUGHT_UP = Duration.ofSeconds(1);
 
@@ -60,6 +63,13 @@ final class StandbyProgress {
     /** Is present while its node has no memory for it. */
     Optional<String> lackOfRoom() {
         return lackOfRoom;
+    }
+
+    /** Is present while it takes unusually long to catch up. */
+    Optional<String> slowStart() {
+        return !following && checks > USUAL_CHECKS_TO_CATCH_UP
+                ? Optional.of("it started more than " + USUAL_CHECKS_TO_CATCH_UP + " s ago, and has not caught up")
+                : Optional.empty();
     }
 
     Optional<Duration> lag(Instant now) {

@@ -609,8 +609,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         } else if ((state == PREPARING || state == STARTING) && startup.canTryAnotherPort(process)) {
             startup.tryAnotherPort();
         } else {
-            String reason = "PostgreSQL exited unexpectedly: state=" + state + " status=" + exit.status() + " log="
-                    + process.lastError();
+            String reason = "PostgreSQL exited unexpectedly: state=" + state + " status=" + exit.status() + " cause="
+                    + process.causeOfExit();
             end(state == SERVING ? new Cause.Crashed(reason) : new Cause.Failed(reason));
         }
     }

@@ -95,8 +95,10 @@ final class GenerationServer {
         process.ifPresent(running -> running.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO));
     }
 
-    /** The server's last error, to be appended to the reason of a failure; empty if no server runs. */
+    /** The server's own failure, to be appended to a reason; empty if it has logged none, or no server runs. */
     String lastErrorSuffix() {
-        return process.map(running -> " log=" + running.lastError()).orElse("");
+        return process.flatMap(PostgresProcess::loggedFailure)
+                .map(failure -> " log=" + failure)
+                .orElse("");
     }
 }

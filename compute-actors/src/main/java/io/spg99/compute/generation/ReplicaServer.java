@@ -159,7 +159,7 @@ public final class ReplicaServer {
         // The log is complete only when the exit is.
         return follower.process()
                 .filter(PostgresProcess::hasExited)
-                .map(server -> "PostgreSQL exited unexpectedly: log=" + server.lastError())
+                .map(server -> "PostgreSQL exited unexpectedly: cause=" + server.causeOfExit())
                 .or(follower::failure);
     }
 

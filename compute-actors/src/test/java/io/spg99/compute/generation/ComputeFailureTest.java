@@ -128,6 +128,7 @@ class ComputeFailureTest {
             GenerationEvent.Ended ended = generation.ended();
             assertFalse(ended.orderly());
             assertTrue(ended.reason().contains("PostgreSQL exited unexpectedly"), ended.reason());
+            assertTrue(ended.reason().endsWith("cause=the postmaster was terminated by signal 9"), ended.reason());
             await("clients lose their connections").until(() -> commit.isDone() && computing.isDone());
             assertTrue(commit.isCompletedExceptionally());
             assertTrue(computing.isCompletedExceptionally());
@@ -142,12 +143,14 @@ class ComputeFailureTest {
         TestDatabase.Run generation = database.start(2);
         WriterAddress writer = generation.configured().writer();
         try (Connection client = database.connect(writer)) {
-            signal("SEGV", ask(client, "SELECT pg_backend_pid()"));
+            String backend = ask(client, "SELECT pg_backend_pid()");
+            signal("SEGV", backend);
 
             GenerationEvent.Ended ended = generation.ended();
 
             assertFalse(ended.orderly());
             assertTrue(ended.reason().contains("PostgreSQL exited unexpectedly"), ended.reason());
+            assertTrue(ended.reason().contains("(PID " + backend + ") was terminated by signal 11"), ended.reason());
         }
         assertNothingLeftSoon(database, 2);
     }

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -59,8 +60,8 @@ public final class PostgresProcess {
     private static final String HELD = "spg99_guard: held";
     private static final String PORT_TAKEN = "Address already in use";
 
-    /** The dynamic linker's message for a library that it skips. */
-    private static final String NOT_LOADED = "from LD_PRELOAD cannot be preloaded";
+    /** An exit status above this one is that plus the number of a signal. */
+    private static final int SIGNALLED = 128;
 
     /**
      * What to start.
@@ -144,8 +145,8 @@ public final class PostgresProcess {
                         .completeOnTimeout(null, DRAIN_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
                         .thenApply(nothing -> ended.exitValue()));
         this.exit.thenAccept(status -> {
-            IOException ended =
-                    new IOException("PostgreSQL ended before it was ready: status=" + status + " log=" + lastError());
+            IOException ended = new IOException(
+                    "PostgreSQL ended before it was ready: status=" + status + " cause=" + causeOfExit());
             held.completeExceptionally(ended);
             ready.completeExceptionally(ended);
             readable.completeExceptionally(ended);
@@ -286,16 +287,30 @@ public final class PostgresProcess {
         }
     }
 
-    /** The most telling of the last lines: the first PANIC or FATAL, or else the last line. */
+    /** Returns what the log says about a failure of the whole server. */
+    public Optional<String> loggedFailure() {
+        return FailureLines.failure(lastLines());
+    }
+
+    /** For a server without clients: the {@link #loggedFailure}, or else the first FATAL, or else the last line. */
     public String lastError() {
         List<String> lines = lastLines();
-        Optional<String> worst = lines.stream()
-                .filter(line -> line.contains("PANIC:  ") || line.contains(NOT_LOADED))
-                .findFirst();
-        if (worst.isEmpty()) {
-            worst = lines.stream().filter(line -> line.contains("FATAL:  ")).findFirst();
-        }
-        return worst.orElse(lines.isEmpty() ? "(none)" : lines.getLast());
+        return FailureLines.failure(lines)
+                .or(() ->
+                        lines.stream().filter(line -> line.contains("FATAL:  ")).findFirst())
+                .orElse(lines.isEmpty() ? "(none)" : lines.getLast());
+    }
+
+    /** Says which process has ended the server, and how. Call it only after the {@link #exit}. */
+    public String causeOfExit() {
+        int status = process.exitValue();
+        // A program that fails before PostgreSQL runs has no format of its log.
+        boolean hasServed = Stream.of(ready, readable).anyMatch(stage -> stage.state() == Future.State.SUCCESS);
+        return loggedFailure()
+                .or(() -> status > SIGNALLED
+                        ? Optional.of("the postmaster was terminated by signal " + (status - SIGNALLED))
+                        : FailureLines.shutdown(lastLines()))
+                .orElseGet(() -> hasServed ? "the postmaster has exited, and has logged no error" : lastError());
     }
 
     /** True if the server could not start because its port was taken meanwhile: another one may do. */
@@ -529,8 +544,7 @@ public final class PostgresProcess {
             }
             lastLines.addLast(line);
         }
-        // A tenant's error or statement may have the same words, but not at the beginning of a line.
-        if (line.startsWith("ERROR: ld.so:") && line.contains(NOT_LOADED)) {
+        if (FailureLines.saysThatALibraryIsMissing(line)) {
             // Without it the server would take what its files lack for zeros, or for what the base image has.
             LOG.error("killing PostgreSQL because a required library was not loaded: pid={} {}", pid(), line);
             kill();

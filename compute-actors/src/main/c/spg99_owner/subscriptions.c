@@ -123,7 +123,7 @@ on_subscription_log(ErrorData *error)
 
     if (error->message == NULL)
         return;
-    /* A candidate polls for WAL every few milliseconds. The launcher would restart a failing worker just as often. */
+    /* A candidate polls for WAL every second. The launcher would restart a failing worker just as often. */
     if (MyBackendType == B_INVALID && strcmp(error->message, PROMOTED) == 0)
         SetConfigOption("wal_retrieve_retry_interval", "5s", PGC_POSTMASTER, PGC_S_OVERRIDE);
     else if (error->elevel == LOG && begins_with(error->message, "duration: "))

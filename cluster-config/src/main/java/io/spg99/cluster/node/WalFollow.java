@@ -46,6 +46,7 @@ final class WalFollow implements WalProvider.Following {
 
     private volatile Lsn received;
     private volatile List<WalSource> sources;
+    private volatile Runnable listener = () -> {};
     private volatile Optional<String> failure = Optional.empty();
     private volatile @Nullable WalFetch current;
 
@@ -85,6 +86,11 @@ final class WalFollow implements WalProvider.Following {
         if (fetch != null) {
             fetch.expect(end);
         }
+    }
+
+    @Override
+    public void onReceived(Runnable next) {
+        listener = next;
     }
 
     @Override
@@ -142,5 +148,6 @@ final class WalFollow implements WalProvider.Following {
         int length = bytes.remaining();
         files.accept(at, bytes);
         received = at.plus(length);
+        listener.run();
     }
 }

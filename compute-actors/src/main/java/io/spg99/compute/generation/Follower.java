@@ -26,6 +26,7 @@ public final class Follower {
 
     private final ComputeNode node;
     private final GenerationSpec spec;
+    private final ReplayWaker waker = new ReplayWaker();
 
     // The start sets these in this order.
     private volatile Optional<ReplicaSnapshot> snapshot = Optional.empty();
@@ -56,13 +57,22 @@ public final class Follower {
 
     /** Starts streaming the writer's WAL into {@code pg_wal}, from the end of {@code from}. */
     void stream(Recovery from) {
-        wal = Optional.of(node.standbyLauncher().follow(spec, from));
+        WalProvider.Following stream = node.standbyLauncher().follow(spec, from);
+        wal = Optional.of(stream);
+        stream.onReceived(this::onWalWritten);
+        onWalWritten();
+    }
+
+    /** Makes the server look for more WAL at once. */
+    void onWalWritten() {
+        waker.onWal();
     }
 
     /** Starts the server, whose directory has all WAL up to the end of {@code from}. Blocks. */
     PostgresProcess launch(Recovery from, int port, Map<String, String> parameters) throws IOException {
         WriterAddress address = node.launcher().address(spec, port);
-        PostgresProcess server = node.standbyLauncher().launch(spec, from, port, parameters, end -> logged = end);
+        PostgresProcess server =
+                node.standbyLauncher().launch(spec, from, port, parameters, end -> logged = end, waker);
         process = Optional.of(server);
         server.readable().thenRun(() -> readableAt = Optional.of(address));
         return server;

@@ -103,7 +103,6 @@ final class Standby {
     /** Starts the step that replays the WAL up to exactly {@code end} and promotes the server. */
     void takeOver(Recovery end, PostgresProcess process) {
         Recovery followed = from.orElseThrow();
-        WalProvider.Following wal = follower.wal().orElseThrow();
         BooleanSupplier hasAll =
                 () -> follower.logged().equals(end.end()) || !upkeep.replayed().isBefore(end.end());
         // The owner of a standby waits for as long as the reports show progress.
@@ -113,7 +112,9 @@ final class Standby {
             stopReporting();
         }
         context.steps()
-                .run(Step.TAKE_OVER, () -> node.standbyLauncher().takeOver(spec, followed, end, wal, hasAll, process));
+                .run(
+                        Step.TAKE_OVER,
+                        () -> node.standbyLauncher().takeOver(spec, followed, end, follower, hasAll, process));
     }
 
     void onPromoted() {

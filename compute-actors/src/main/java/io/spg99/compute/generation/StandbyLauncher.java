@@ -25,17 +25,14 @@ record StandbyLauncher(
         ServerLogs logs,
         ComputeSettings settings) {
 
-    /** The startup process logs this at every check that finds no WAL. */
-    private static final String WAITING = "LOG:  waiting for WAL to become available";
-
     /** PostgreSQL's startup process logs one of these, once for each position, when no valid record follows. */
     private static final Pattern END_OF_WAL = Pattern.compile(
             "LOG:  (?:invalid (?:record length|magic number|resource manager ID|info bits|contrecord length)|"
                     + "unexpected pageaddr|record with incorrect prev-link|incorrect resource manager data checksum|"
                     + "there is no contrecord flag|contrecord is requested).*?(?:at |LSN )([0-9A-F]+/[0-9A-F]+)");
 
-    /** How often the standby checks for more WAL. */
-    private static final Duration WAL_POLL = Duration.ofMillis(10);
+    /** How often the standby checks for more WAL by itself. That only makes up for a failure of {@link ReplayWaker}. */
+    private static final Duration WAL_POLL = Duration.ofSeconds(1);
 
     /**
      * How long a takeover waits for the standby to log that it has replayed everything. The wait needs a limit because
@@ -55,7 +52,12 @@ record StandbyLauncher(
      * @param replayed receives the position each time the standby reaches the end of the available WAL
      */
     PostgresProcess launch(
-            GenerationSpec spec, Recovery recovery, int port, Map<String, String> more, Consumer<Lsn> replayed)
+            GenerationSpec spec,
+            Recovery recovery,
+            int port,
+            Map<String, String> more,
+            Consumer<Lsn> replayed,
+            ReplayWaker waker)
             throws IOException {
         Map<String, String> parameters = launcher.parameters(spec, recovery, port);
         parameters.putAll(more);
@@ -74,11 +76,12 @@ record StandbyLauncher(
         }
         Consumer<String> log = logs.sink(spec);
         PostgresProcess server = launcher.launchUnheld(spec, parameters, line -> {
-            if (!line.contains(WAITING)) {
+            if (!waker.onLine(line)) {
                 endOfWal(line).ifPresentOrElse(replayed, () -> log.accept(line));
             }
         });
         launcher.applyLimits(spec, server);
+        waker.onLaunched(server::wakeRecovery);
         return server;
     }
 
@@ -106,7 +109,7 @@ record StandbyLauncher(
             GenerationSpec spec,
             Recovery followed,
             Recovery recovery,
-            WalProvider.Following following,
+            Follower follower,
             BooleanSupplier hasAll,
             PostgresProcess server)
             throws IOException, InterruptedException {
@@ -114,7 +117,7 @@ record StandbyLauncher(
             throw new IOException("the candidate has followed another writer: expected=" + recovery.parent()
                     + " actual=" + followed.parent());
         }
-        Lsn received = following.stop();
+        Lsn received = follower.wal().orElseThrow().stop();
         if (received.isAfter(recovery.end())) {
             throw new IOException(
                     "the candidate has WAL beyond the end: end=" + recovery.end() + " actual=" + received);
@@ -123,6 +126,7 @@ record StandbyLauncher(
             Path pgWal = run.pgWal(spec);
             wal.fetch(spec, recovery, received, pgWal);
             user.ownTree(pgWal);
+            follower.onWalWritten();
         }
         // A promoted standby ends recovery where it finds no more WAL. If it were promoted too early, it could miss
         // WAL that arrived just after its last check. A database's standby can have a backlog, and its owner

@@ -42,6 +42,9 @@ public interface WalProvider {
         /** Says how far the quorum has the WAL now, and which Safekeepers serve it. Does not block. */
         default void expect(Lsn end, List<WalSource> sources) {}
 
+        /** Runs {@code listener} on the stream's thread whenever {@link #received} has grown. */
+        default void onReceived(Runnable listener) {}
+
         /** Ends it; nothing is written any more when this returns. Blocks for some milliseconds. May be called again. */
         Lsn stop();
     }

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -376,6 +377,22 @@ public final class PostgresProcess {
     /** A server that was held has no autovacuum until this is called; to any other it means nothing. Does not block for long. */
     public void startAutovacuum() {
         signal("USR2");
+    }
+
+    /**
+     * Ends the pause in which a server in standby mode waits for WAL. The signal is that of a promotion, but without the
+     * file of {@link #promote} it only wakes the process. Does not block for long.
+     *
+     * @param startup the ID of the startup process; nothing happens unless that is a child of this server
+     */
+    public void wakeRecovery(long startup) {
+        if (ProcessHandle.of(startup).flatMap(ProcessHandle::parent).equals(Optional.of(process.toHandle()))) {
+            try {
+                Signals.send("USR2", startup);
+            } catch (UncheckedIOException e) {
+                LOG.debug("the pause must end by itself: pid={}", pid(), e);
+            }
+        }
     }
 
     /**

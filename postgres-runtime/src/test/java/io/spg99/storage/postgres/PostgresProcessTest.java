@@ -19,8 +19,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -124,6 +126,31 @@ class PostgresProcessTest {
         PostgresProcess.removeRemains(directories);
 
         assertEquals(List.of(), frozen.stream().filter(ProcessHandle::isAlive).toList());
+    }
+
+    @Test
+    void givenAStandbyThatWaitsForWal_whenItIsWoken_thenItLooksAgainAndIsNotPromoted() throws Exception {
+        Path pgdata = initdb();
+        Files.createFile(pgdata.resolve("standby.signal"));
+        Map<String, String> settings = new HashMap<>(QUIET);
+        settings.put("wal_retrieve_retry_interval", "1h");
+        settings.put("log_line_prefix", "%p ");
+        PostgresProcess server = start(pgdata, settings);
+        Callable<List<String>> pauses = () -> server.lastLines().stream()
+                .filter(line -> line.contains("waiting for WAL"))
+                .toList();
+        try {
+            List<String> before = await("a pause").until(pauses, lines -> !lines.isEmpty());
+
+            server.wakeRecovery(Long.parseLong(before.getFirst().split(" ", 2)[0]));
+
+            await("another pause").until(pauses, lines -> lines.size() > before.size());
+            assertFalse(server.ready().toCompletableFuture().isDone());
+        } finally {
+            server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO)
+                    .toCompletableFuture()
+                    .get(HANG_SECONDS, TimeUnit.SECONDS);
+        }
     }
 
     /** It would read through nothing, and take what is missing for zeros. */

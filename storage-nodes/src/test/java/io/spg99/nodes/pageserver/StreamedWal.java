@@ -23,6 +23,7 @@ final class StreamedWal implements WalProvider.Following {
     private final Thread thread;
 
     private volatile Lsn received;
+    private volatile Runnable listener = () -> {};
 
     StreamedWal(GenerationSpec spec, Recovery from, Path pgWal, TlsIdentity identity) {
         received = from.end();
@@ -35,6 +36,7 @@ final class StreamedWal implements WalProvider.Following {
                     Lsn end = at.plus(bytes.remaining());
                     files.accept(at, bytes);
                     received = end;
+                    listener.run();
                 });
             } catch (IOException e) {
                 LoggerFactory.getLogger(StreamedWal.class).debug("the stream has ended", e);
@@ -50,6 +52,11 @@ final class StreamedWal implements WalProvider.Following {
     @Override
     public Optional<String> failure() {
         return Optional.empty();
+    }
+
+    @Override
+    public void onReceived(Runnable next) {
+        listener = next;
     }
 
     @Override

@@ -19,6 +19,8 @@
  * And it spares the first connection of such a server the making of PostgreSQL's relation cache files, where those are known that
  * the last server left when it had shut down at this end of the WAL: PostgreSQL removes them at every start.
  *
+ * It tells the agent how far a hot standby has replayed while that admits no session.
+ *
  * It refuses a client whose certificate is in the file "revoked" beside ssl_ca_file (see RevokedSerials.java). It also refuses the
  * Safekeepers of other groups, whose names would count towards the quorum.
  *
@@ -164,6 +166,21 @@ give_back_relation_cache(void)
         closedir(base);
 }
 
+#define NO_SESSIONS_YET "the database system is not yet accepting connections"
+
+/*
+ * A hot standby admits no session while a transaction with more than 64 subtransactions is open that began before its start.
+ * The process that refuses a login can still read the position of replay. The agent asks often, so the refusal is not logged.
+ */
+static void
+add_replay_position(ErrorData *refusal)
+{
+    if (MyProcPort == NULL || MyProcPort->user_name == NULL || strcmp(MyProcPort->user_name, "spg99_agent") != 0)
+        return;
+    refusal->hint = psprintf("spg99_guard: replayed=%llu", (unsigned long long) GetXLogReplayRecPtr(NULL));
+    refusal->output_to_server = false;
+}
+
 static void hold_recovery(void);
 static void hold_startup_process(void);
 
@@ -178,6 +195,8 @@ guard_emit_log(ErrorData *edata)
         edata->output_to_server = false;
         return;
     }
+    if (edata->elevel == FATAL && edata->message != NULL && strcmp(edata->message, NO_SESSIONS_YET) == 0)
+        add_replay_position(edata);
     /* "starting PostgreSQL": the last word before it listens. */
     if (hold_postmaster && edata->funcname != NULL && strcmp(edata->funcname, "PostmasterMain") == 0)
         hold_recovery();

@@ -7,6 +7,7 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,7 @@ public final class Follower {
     // The start sets these in this order.
     private volatile Optional<ReplicaSnapshot> snapshot = Optional.empty();
     private volatile Optional<WalProvider.Following> wal = Optional.empty();
+    private volatile Optional<WriterAddress> listensAt = Optional.empty();
     private volatile Optional<PostgresProcess> process = Optional.empty();
 
     private volatile Lsn logged = Lsn.ZERO;
@@ -71,6 +73,7 @@ public final class Follower {
     /** Starts the server, whose directory has all WAL up to the end of {@code from}. Blocks. */
     PostgresProcess launch(Recovery from, int port, Map<String, String> parameters) throws IOException {
         WriterAddress address = node.launcher().address(spec, port);
+        listensAt = Optional.of(address);
         PostgresProcess server =
                 node.standbyLauncher().launch(spec, from, port, parameters, end -> logged = end, waker);
         process = Optional.of(server);
@@ -100,6 +103,19 @@ public final class Follower {
     /** Is present once the server accepts connections that only read. */
     Optional<WriterAddress> readableAt() {
         return readableAt;
+    }
+
+    /**
+     * Returns true if the server has caught up once and still admits no session. PostgreSQL does that until a transaction
+     * with more than 64 subtransactions has ended. Only the guard can then tell {@link #replayedWhileRefusing}.
+     */
+    boolean refusesSessions() {
+        return waker.hasPaused() && readableAt.isEmpty() && node.launcher().guarded();
+    }
+
+    /** Returns the end of the last record that was replayed, unless the server admits sessions by now. Blocks. */
+    Optional<Lsn> replayedWhileRefusing() throws SQLException {
+        return FollowerSession.positionInRefusal(listensAt.orElseThrow());
     }
 
     /** See {@link WalProvider.Following#expect}. */

@@ -2,10 +2,14 @@ package io.spg99.compute.generation;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The agent's session in the server of a {@link Follower}. One thread at a time may use it, and any may close it. */
@@ -13,6 +17,9 @@ public final class FollowerSession implements AutoCloseable {
 
     /** A server that takes longer to answer counts as frozen. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
+
+    /** See add_replay_position in spg99_guard.c. */
+    private static final Pattern POSITION = Pattern.compile("spg99_guard: replayed=(\\d+)");
 
     private volatile @Nullable Connection session;
     private volatile boolean closed;
@@ -28,6 +35,20 @@ public final class FollowerSession implements AutoCloseable {
             close();
         }
         return current.createStatement();
+    }
+
+    /** Tries a login, and returns the position of replay that the refusal names. Is empty if the login succeeds. Blocks. */
+    static Optional<Lsn> positionInRefusal(WriterAddress server) throws SQLException {
+        try {
+            AgentSession.open(server.socket().orElseThrow(), ANSWER_LIMIT).close();
+            return Optional.empty();
+        } catch (SQLException refusal) {
+            Matcher position = POSITION.matcher(String.valueOf(refusal.getMessage()));
+            if (!position.find()) {
+                throw refusal;
+            }
+            return Optional.of(new Lsn(Long.parseLong(position.group(1))));
+        }
     }
 
     /** The server may be frozen or gone, so the driver's own close could fail to send its last message. */

@@ -24,6 +24,8 @@ final class ReplayWaker {
     /** WAL may arrive between the server's last look and its pause, so only a wake-up clears this. */
     private boolean hasNewWal;
 
+    private volatile boolean hasPaused;
+
     /** @param signal wakes the process with this ID */
     synchronized void onLaunched(LongConsumer signal) {
         wake = Optional.of(signal);
@@ -41,8 +43,14 @@ final class ReplayWaker {
     }
 
     private synchronized void onPause(long startup) {
+        hasPaused = true;
         waiting = OptionalLong.of(startup);
         wakeIfDue();
+    }
+
+    /** Returns true if the server has ever run out of WAL. */
+    boolean hasPaused() {
+        return hasPaused;
     }
 
     synchronized void onWal() {

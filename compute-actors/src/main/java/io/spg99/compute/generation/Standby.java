@@ -67,7 +67,16 @@ final class Standby {
 
     /** Returns why the candidate cannot go on, if that is so. */
     Optional<String> failure() {
-        return follower.failure().or(upkeep::failure);
+        return follower.failure().or(upkeep::failure).or(this::tooMuchWal);
+    }
+
+    /** Only a session can move the slots that keep a standby's WAL. The next standby begins at a newer snapshot. */
+    private Optional<String> tooMuchWal() {
+        return from.filter(any -> spec.standby() && follower.refusesSessions())
+                .filter(start -> follower.received().minus(start.end()) >> 20
+                        >= spec.profile().cacheLimitMb())
+                .map(any -> "its WAL exceeds the cache limit of its profile, and cannot be removed while a transaction"
+                        + " with more than 64 subtransactions is open");
     }
 
     /** Returns true if the snapshot is a new one. */

@@ -38,13 +38,17 @@ final class StandbyMonitor {
         try (Statement statement = session.statement(server)) {
             try (ResultSet row = statement.executeQuery("SELECT pg_last_wal_replay_lsn()")) {
                 row.next();
-                answeredNanos = System.nanoTime();
-                replayed = Lsn.parse(row.getString(1));
+                onAnswer(Lsn.parse(row.getString(1)));
             }
             if (movesSlots && !slots.advance(statement, replayed)) {
                 lacksWalOfSlot = true;
             }
         }
+    }
+
+    void onAnswer(Lsn position) {
+        answeredNanos = System.nanoTime();
+        replayed = position;
     }
 
     /** Returns the end of the last record that was replayed, or zero until the server has answered. */

@@ -52,7 +52,7 @@ final class StandbyUpkeep {
         boolean follows = context.state().get() == GenerationState.FOLLOWING;
         boolean isDue = follows && hasPassed(INTERVAL, keptNanos);
         if (isDue || !follows || follower.received().isAfter(replayed())) {
-            follower.readableAt().ifPresent(server -> poll(server, isDue));
+            poll(isDue);
         }
         if (isDue) {
             keptNanos = System.nanoTime();
@@ -68,9 +68,19 @@ final class StandbyUpkeep {
         return System.nanoTime() - sinceNanos >= time.toNanos();
     }
 
-    private void poll(WriterAddress server, boolean movesSlots) {
-        if (!context.steps().isRunning(Step.POLL_REPLAY)) {
-            context.steps().run(Step.POLL_REPLAY, Follower.THREADS, () -> monitor.poll(server, movesSlots));
+    private void poll(boolean movesSlots) {
+        Steps steps = context.steps();
+        if (steps.isRunning(Step.POLL_REPLAY)) {
+            return;
+        }
+        Optional<WriterAddress> server = follower.readableAt();
+        if (server.isPresent()) {
+            steps.run(Step.POLL_REPLAY, Follower.THREADS, () -> monitor.poll(server.get(), movesSlots));
+        } else if (follower.refusesSessions()) {
+            steps.run(
+                    Step.POLL_REPLAY,
+                    Follower.THREADS,
+                    () -> follower.replayedWhileRefusing().ifPresent(monitor::onAnswer));
         }
     }
 

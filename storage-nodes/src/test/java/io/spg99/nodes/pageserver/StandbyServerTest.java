@@ -42,6 +42,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real standby between real Safekeepers and snapshots. The test is its Database actor. */
 @Slow
@@ -86,15 +88,41 @@ class StandbyServerTest {
         return standby;
     }
 
+    private GenerationEvent.Followed awaitReport(Lsn position) {
+        return next(
+                GenerationEvent.Followed.class, followed -> !followed.replayed().isBefore(position));
+    }
+
     /** Returns the standby's socket. */
     private Path awaitReplay(Lsn position) {
-        return next(
-                        GenerationEvent.Followed.class,
-                        followed -> !followed.replayed().isBefore(position))
-                .readable()
-                .orElseThrow()
-                .socket()
-                .orElseThrow();
+        return awaitReport(position).readable().orElseThrow().socket().orElseThrow();
+    }
+
+    /** A server that starts from the snapshot after this transaction's inserts admits no session. */
+    private void beginManySubtransactions(Connection batch) throws SQLException {
+        written("CREATE TABLE counted (n int PRIMARY KEY)");
+        Workload.run(batch, "BEGIN", """
+                DO $$ BEGIN
+                  FOR i IN 1..100 LOOP
+                    BEGIN INSERT INTO counted VALUES (i); EXCEPTION WHEN unique_violation THEN NULL; END;
+                  END LOOP;
+                END $$""");
+    }
+
+    private Manifest publish() throws SQLException {
+        try (Connection writer = timeline.connect()) {
+            return timeline.publish(worker, writer);
+        }
+    }
+
+    private void awaitHold(Manifest snapshot) {
+        await("the switch")
+                .until(
+                        () -> keys("readers"),
+                        holds -> holds.size() == 1
+                                && holds.getFirst()
+                                        .contains(
+                                                "%016X".formatted(snapshot.end().value())));
     }
 
     private <T extends GenerationEvent> T next(Class<T> kind, Predicate<T> wanted) {
@@ -158,13 +186,7 @@ class StandbyServerTest {
                     .until(() -> !restartOf(agent, WriterNames.QUORUM_SLOT).isBefore(first));
             Manifest snapshot = timeline.publish(worker, writer);
             standby.tell(new GenerationCommand.TimelineAt(snapshot.end(), List.of(), snapshot.end()));
-            await("the switch")
-                    .until(
-                            () -> keys("readers"),
-                            holds -> holds.size() == 1
-                                    && holds.getFirst()
-                                            .contains("%016X"
-                                                    .formatted(snapshot.end().value())));
+            awaitHold(snapshot);
             await("the writer's own pin").until(() -> timeline.reads(snapshot));
 
             Workload.run(agent, "SELECT pg_wal_replay_pause()");
@@ -237,6 +259,57 @@ class StandbyServerTest {
                 SELECT count(*) FROM pg_logical_slot_get_binary_changes(
                     'feed', NULL, NULL, 'proto_version', '1', 'publication_names', 'counts')
                 WHERE chr(get_byte(data, 0)) = 'I'"""));
+        timeline.kill();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void besideManySubtransactions_aStandbyFollows_switchesSnapshots_andTakesOver(boolean prepared) throws Exception {
+        timeline.start();
+        try (Connection batch = timeline.connect()) {
+            beginManySubtransactions(batch);
+            if (prepared) {
+                Workload.run(batch, "PREPARE TRANSACTION 'batch'");
+            }
+            publish();
+
+            ActorRef<GenerationCommand> standby = startStandby();
+            awaitReport(written("INSERT INTO counted SELECT generate_series(1001, 2000)"));
+            Manifest snapshot = publish();
+            standby.tell(new GenerationCommand.TimelineAt(snapshot.end(), List.of(), snapshot.end()));
+            awaitHold(snapshot);
+            assertEquals(
+                    Optional.empty(),
+                    awaitReport(written("INSERT INTO counted VALUES (0)")).readable());
+
+            batch.abort(Runnable::run);
+            timeline.kill();
+            timeline.takeOver(timeline.prepare(), standby, owner);
+        }
+
+        assertEquals(Optional.empty(), timeline.awaitServing());
+        assertEquals("1001", ask("SELECT count(*) FROM counted"));
+        if (prepared) {
+            assertEquals("1101", ask("COMMIT PREPARED 'batch'", "SELECT count(*) FROM counted"));
+        }
+        timeline.kill();
+    }
+
+    @Test
+    void aStandbyThatAdmitsNoSessionEndsBeforeItsWalFillsTheDisk() throws Exception {
+        timeline.start();
+        try (Connection batch = timeline.connect()) {
+            beginManySubtransactions(batch);
+            publish();
+            timeline.limitCache(16);
+            startStandby();
+            awaitReport(written());
+
+            written("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 17 << 20))");
+
+            String reason = next(GenerationEvent.Ended.class, any -> true).reason();
+            assertTrue(reason.contains("more than 64 subtransactions"), reason);
+        }
         timeline.kill();
     }
 

@@ -18,18 +18,26 @@ public final class FollowerSession implements AutoCloseable {
     /** A server that takes longer to answer counts as frozen. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
 
+    /** A session keeps answering when its postmaster hangs, so only a new login shows that the whole server works. */
+    private static final Duration LIFETIME = Duration.ofSeconds(5);
+
     /** See add_replay_position in spg99_guard.c. */
     private static final Pattern POSITION = Pattern.compile("spg99_guard: replayed=(\\d+)");
 
     private volatile @Nullable Connection session;
     private volatile boolean closed;
+    private volatile long openedNanos;
 
-    /** Opens the session if the last one has ended. Blocks. */
+    /** Opens the session if the last one has ended or is too old. Blocks. */
     public Statement statement(WriterAddress server) throws SQLException {
         Connection current = session;
+        if (current != null && System.nanoTime() - openedNanos >= LIFETIME.toNanos()) {
+            current.close();
+        }
         if (current == null || current.isClosed()) {
             current = AgentSession.open(server.socket().orElseThrow(), ANSWER_LIMIT);
             session = current;
+            openedNanos = System.nanoTime();
         }
         if (closed) {
             close();

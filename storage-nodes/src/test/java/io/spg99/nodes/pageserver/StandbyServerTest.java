@@ -16,6 +16,7 @@ import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.slot.StandbySlots;
+import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.WriterNames;
 import io.spg99.storage.snapshot.Manifest;
@@ -33,6 +34,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
@@ -310,6 +312,21 @@ class StandbyServerTest {
             String reason = next(GenerationEvent.Ended.class, any -> true).reason();
             assertTrue(reason.contains("more than 64 subtransactions"), reason);
         }
+        timeline.kill();
+    }
+
+    @Test
+    void aStandbyEndsWhenItsPostmasterIsStopped() throws Exception {
+        timeline.start();
+        startStandby();
+        awaitReplay(written());
+        Path files = timeline.pgdata().resolveSibling(Integer.toString(timeline.generation() + 1));
+        String postmaster = Files.readAllLines(files.resolve("postmaster.pid")).getFirst();
+
+        Programs.run(List.of("/bin/sh", "-c", "kill -STOP " + postmaster), Map.of(), "", Limits.HANG);
+
+        String reason = next(GenerationEvent.Ended.class, any -> true).reason();
+        assertTrue(reason.startsWith("PostgreSQL does not respond"), reason);
         timeline.kill();
     }
 

@@ -17,6 +17,7 @@ import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -115,6 +116,16 @@ public final class ReplicaServer {
         } catch (ExecutionException | TimeoutException e) {
             throw new NoRoomException(node.memory().whyNoRoom(spec.profile().need()), e);
         }
+    }
+
+    /** See {@link Follower#refusesSessions}. {@link #start} has not returned then, but the server counts as started. */
+    public boolean refusesSessions() {
+        return follower.refusesSessions();
+    }
+
+    /** See {@link Follower#replayedWhileRefusing}. Blocks. */
+    public Optional<Lsn> replayedWhileRefusing() throws SQLException {
+        return follower.replayedWhileRefusing();
     }
 
     /** Lets a full node ask for this server's memory, unless {@code lastUsed} is empty. */

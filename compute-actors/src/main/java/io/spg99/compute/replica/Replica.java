@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
  * spawned                                  send Begun; start the server, and wait until it has caught up
  * started, then every 100 ms               ask the server how far it has replayed; send Replayed
  * Renew                                    extend the lease; maintain the snapshot; send Logged
+ * Renew, while it admits no session        the same; send Begun again if it keeps up
  * Follow                                   continue with the WAL of that generation
  * it is unused, and its node is full       send SleepWanted
  * the server, its WAL or its hold fails    send Failed; stop
@@ -90,6 +91,9 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     private record Started(WriterAddress address) implements Command {}
 
     private record Polled(Lsn replayed) implements Command {}
+
+    /** @param quorum the quorum position before the server was asked */
+    private record Refused(Lsn replayed, Lsn quorum) implements Command {}
 
     private enum StepDone implements Command {
         INSTANCE
@@ -155,6 +159,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
             case Started started -> onStarted(started.address());
             case Poll poll -> onPoll();
             case Polled polled -> onPolled(polled.replayed());
+            case Refused refused -> onRefused(refused);
             case StepDone done -> this;
             case StepFailed failed -> onStepFailed(failed);
         };
@@ -190,13 +195,37 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         Lsn position = replayed;
         if (address.isPresent()) {
             server.lastUsed(renew.lastUsed());
-            runUnlessRunning(Step.MAINTAIN, () -> {
-                server.measure();
-                server.renewHold();
-                server.advanceSnapshot(renew.snapshot(), position);
-                return StepDone.INSTANCE;
-            });
+            maintain(renew, position);
+        } else if (server.refusesSessions()) {
+            maintain(renew, position);
+            runUnlessRunning(
+                    Step.POLL,
+                    () -> server.replayedWhileRefusing()
+                            .<Command>map(end -> new Refused(end, renew.end()))
+                            .orElse(StepDone.INSTANCE));
         }
+        return this;
+    }
+
+    private void maintain(Renew renew, Lsn position) {
+        runUnlessRunning(Step.MAINTAIN, () -> {
+            server.measure();
+            server.renewHold();
+            server.advanceSnapshot(renew.snapshot(), position);
+            return StepDone.INSTANCE;
+        });
+    }
+
+    /** A server that has stopped replaying would miss the end of the transaction, so the owner must not wait for it. */
+    private Behavior<Command> onRefused(Refused refused) {
+        Optional<String> failure = server.failure();
+        if (failure.isPresent()) {
+            return fail(failure.get(), false);
+        }
+        if (refused.replayed().isAfter(replayed) || !refused.replayed().isBefore(refused.quorum())) {
+            begin.owner().tell(new ReplicaEvent.Begun(begin.id(), getContext().getSelf(), true));
+        }
+        replayed = Lsn.max(replayed, refused.replayed());
         return this;
     }
 

@@ -13,8 +13,18 @@ public sealed interface ReplicaEvent extends ComputeMessage {
 
     String id();
 
-    /** The first event. The replica is starting, and takes commands. */
-    record Begun(String id, ActorRef<Replica.Command> replica) implements ReplicaEvent {}
+    /**
+     * The first event. The replica is starting, and takes commands.
+     *
+     * @param awaitsTransaction it keeps up with the WAL, but admits no session until a transaction with more than 64
+     *     subtransactions has ended. It repeats this event every second meanwhile, which an earlier release ignores.
+     */
+    record Begun(String id, ActorRef<Replica.Command> replica, boolean awaitsTransaction) implements ReplicaEvent {
+
+        public Begun(String id, ActorRef<Replica.Command> replica) {
+            this(id, replica, false);
+        }
+    }
 
     /** The server has answered a query. The first report comes when it has all commits from before its start. */
     record Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) implements ReplicaEvent {}

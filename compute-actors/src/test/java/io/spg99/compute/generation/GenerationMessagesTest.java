@@ -144,7 +144,7 @@ public class GenerationMessagesTest {
         checkAll(
                 ReplicaEvent.class,
                 new ReplicaEvent.Begun(
-                        "r1", KIT.<Replica.Command>createTestProbe().getRef()),
+                        "r1", KIT.<Replica.Command>createTestProbe().getRef(), true),
                 new ReplicaEvent.Replayed("r1", new WriterAddress("10.0.0.1", 5432, "/run/spg99"), END, Lsn.ZERO),
                 new ReplicaEvent.Logged("r1", List.of(new LogLine(Instant.EPOCH, "ERROR", "25006", 7, "refused"))),
                 new ReplicaEvent.SleepWanted("r1"),

@@ -118,6 +118,29 @@ class ReplicaIT {
         }
     }
 
+    @Test
+    void givenManySubtransactions_whenAReplicaStarts_thenTheRecordSaysWhyItWaitsUntilTheyHaveEnded() throws Exception {
+        database.execute("CREATE TABLE item (id int PRIMARY KEY)", "BEGIN", """
+                DO $$ BEGIN
+                  FOR i IN 1..100 LOOP
+                    BEGIN INSERT INTO item VALUES (i); EXCEPTION WHEN unique_violation THEN NULL; END;
+                  END LOOP;
+                END $$""", "PREPARE TRANSACTION 'batch'");
+        awaitNewSnapshot();
+
+        try (ReadSession session = new ReadSession(database)) {
+            eventually("the cause")
+                    .until(() -> session.number("SELECT count(*) FROM item WHERE NOT pg_is_in_recovery()") == 0
+                            && database.describe().path("last_error").asText().contains("64 subtransactions"));
+
+            database.execute("COMMIT PREPARED 'batch'");
+            database.agent().checkpoint();
+
+            session.await("pg_is_in_recovery() AND (SELECT count(*) FROM item) = 100");
+            database.await(view -> !view.hasNonNull("last_error"));
+        }
+    }
+
     /** Lets the replica replay a vacuum and switch to a new snapshot, checks it, and then runs {@code last}. */
     private void underPgbench(BalanceReader reader, Executable last) throws Throwable {
         String transfers = "SELECT count(*) FROM pgbench_history";

@@ -16,6 +16,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param writer  the generation for which it was started
  * @param agent   empty until its node has answered
  * @param heardAt the time of its last report, or else of its start
+ * @param waitedAt when it last said that it awaits the end of a transaction
  */
 record ReplicaState(
         String id,
@@ -25,7 +26,8 @@ record ReplicaState(
         Optional<ActorRef<Replica.Command>> agent,
         Optional<ReplicaEvent.Replayed> report,
         Instant heardAt,
-        Optional<Instant> retiredAt) {
+        Optional<Instant> retiredAt,
+        Optional<Instant> waitedAt) {
 
     private static final Duration BEGIN_LIMIT = Duration.ofSeconds(5);
 
@@ -41,23 +43,34 @@ record ReplicaState(
     private static final Duration RECEIVE_LIMIT = Duration.ofSeconds(30);
 
     static ReplicaState starting(String id, GenerationSpec writer, ActorRef<ReplicaHost.Begin> host, Instant now) {
-        return new ReplicaState(id, writer, host, now, Optional.empty(), Optional.empty(), now, Optional.empty());
+        return new ReplicaState(
+                id, writer, host, now, Optional.empty(), Optional.empty(), now, Optional.empty(), Optional.empty());
     }
 
     ReplicaState begun(ActorRef<Replica.Command> actor) {
-        return new ReplicaState(id, writer, host, startedAt, Optional.of(actor), report, heardAt, retiredAt);
+        return new ReplicaState(id, writer, host, startedAt, Optional.of(actor), report, heardAt, retiredAt, waitedAt);
+    }
+
+    ReplicaState waiting(Instant now) {
+        return new ReplicaState(id, writer, host, startedAt, agent, report, heardAt, retiredAt, Optional.of(now));
     }
 
     ReplicaState reported(ReplicaEvent.Replayed replayed, Instant now) {
-        return new ReplicaState(id, writer, host, startedAt, agent, Optional.of(replayed), now, retiredAt);
+        return new ReplicaState(id, writer, host, startedAt, agent, Optional.of(replayed), now, retiredAt, waitedAt);
     }
 
     ReplicaState retired(Instant now) {
-        return new ReplicaState(id, writer, host, startedAt, agent, report, heardAt, Optional.of(now));
+        return new ReplicaState(id, writer, host, startedAt, agent, report, heardAt, Optional.of(now), waitedAt);
     }
 
     boolean isStarting() {
         return report.isEmpty();
+    }
+
+    /** Another replica would wait for the same transaction. */
+    boolean awaitsTransaction(Instant now) {
+        return isStarting()
+                && waitedAt.filter(at -> at.plus(SILENCE_LIMIT).isAfter(now)).isPresent();
     }
 
     boolean isServing() {
@@ -89,7 +102,9 @@ record ReplicaState(
             return Optional.of("its node does not answer");
         }
         if (isStarting()) {
-            return isOlderThan(START_LIMIT, now) ? Optional.of("it has not caught up in time") : Optional.empty();
+            return isOlderThan(START_LIMIT, now) && !awaitsTransaction(now)
+                    ? Optional.of("it has not caught up in time")
+                    : Optional.empty();
         }
         if (isSilentFor(SILENCE_LIMIT, now)) {
             return Optional.of("its server does not answer");

@@ -218,7 +218,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     private void onEvent(ReplicaEvent event) {
         Optional<ReplicaState> known = Optional.ofNullable(replicas.get(event.id()));
         switch (event) {
-            case ReplicaEvent.Begun begun -> onBegun(known, begun.replica());
+            case ReplicaEvent.Begun begun -> onBegun(known, begun);
             case ReplicaEvent.Replayed replayed -> known.ifPresent(replica -> onReplayed(replica, replayed));
             case ReplicaEvent.Logged logged -> services.catalog().logged(databaseId, logged.lines());
             case ReplicaEvent.SleepWanted wanted -> demand.expireEarly(now);
@@ -226,12 +226,14 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
         }
     }
 
-    private void onBegun(Optional<ReplicaState> known, ActorRef<Replica.Command> agent) {
+    private void onBegun(Optional<ReplicaState> known, ReplicaEvent.Begun begun) {
+        ActorRef<Replica.Command> agent = begun.replica();
         if (known.isEmpty()) {
             agent.tell(Replica.Stop.INSTANCE);
             return;
         }
-        put(known.get().begun(agent));
+        ReplicaState replica = known.get().begun(agent);
+        put(begun.awaitsTransaction() ? replica.waiting(now) : replica);
         getContext()
                 .watchWith(
                         agent,
@@ -478,6 +480,11 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
 
     /** The failures still count for the next pause when all wanted replicas serve again, but they are not shown. */
     private Optional<String> trouble() {
+        if (!those(replica -> replica.awaitsTransaction(now) && replica.isOlderThan(SLOW_START, now))
+                .isEmpty()) {
+            return Optional.of("a read replica cannot serve until a transaction with more than 64 subtransactions has"
+                    + " ended, which may be a prepared one");
+        }
         int serving =
                 those(replica -> replica.isServing() && !isOutdated(replica)).size();
         return keepsFailing() && serving < wanted() ? Optional.of(lastFailure) : Optional.empty();

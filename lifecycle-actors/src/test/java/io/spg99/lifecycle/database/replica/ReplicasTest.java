@@ -297,6 +297,23 @@ class ReplicasTest {
                 Optional.empty(), nextStatus(status -> status.running() == 1).trouble());
     }
 
+    @Test
+    void givenAReplicaThatAwaitsATransaction_thenItStaysAndIsReportedForAsLongAsItSaysSo() {
+        Agent agent = expectStart();
+        ReplicaEvent waits = new ReplicaEvent.Begun(agent.id(), agent.commands().getRef(), true);
+
+        pass(11 * 60, () -> agent.begin().owner().tell(waits), 1);
+
+        assertEquals(ReplicaRoutes.NONE, ask(1));
+        agent.commands().expectNoMessage(Duration.ZERO);
+        String trouble =
+                nextStatus(status -> status.trouble().isPresent()).trouble().orElseThrow();
+        assertTrue(trouble.contains("more than 64 subtransactions"), trouble);
+
+        pass(21, () -> {}, 1);
+        agent.commands().expectMessage(Replica.Stop.INSTANCE);
+    }
+
     private ReplicaStatus nextStatus(Predicate<ReplicaStatus> wanted) {
         return Stream.generate(database::receiveMessage)
                 .filter(wanted)

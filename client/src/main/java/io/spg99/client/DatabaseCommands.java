@@ -88,6 +88,12 @@ final class DatabaseCommands {
                                 DatabaseCommands::stop))
                         .examples("acme/shop --wait"),
                 Watch.optional(Command.of(
+                                "db restart",
+                                "TENANT/DB",
+                                "Replace a database's server, even if it hangs. Open transactions may fail.",
+                                DatabaseCommands::restart))
+                        .examples("acme/shop --wait"),
+                Watch.optional(Command.of(
                                 "db scale",
                                 "TENANT/DB SIZE",
                                 "Change the size of a database. Clients stay connected.",
@@ -307,7 +313,15 @@ final class DatabaseCommands {
     }
 
     private static void start(Call call) {
-        Json accepted = call.api().post(call.database().path() + "/start", Json.NULL);
+        awaitWriter(call, call.api().post(call.database().path() + "/start", Json.NULL));
+    }
+
+    /** The server answers only when the old writer is gone, so a database that is ready afterwards has the new one. */
+    private static void restart(Call call) {
+        awaitWriter(call, call.api().post(call.database().path() + "/restart", Json.NULL));
+    }
+
+    private static void awaitWriter(Call call, Json accepted) {
         finish(call, accepted, database -> {
             // A start that a full cluster refuses leaves the database asleep, and not in the state 'error'.
             if (is("booting").test(accepted)

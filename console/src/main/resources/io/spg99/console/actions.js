@@ -1,9 +1,10 @@
 // What can be done to a database, wherever it is shown.
 
+import { html } from 'lit-html';
 import { pathOf, post } from './api.js';
 import { profileText } from './profiles.js';
 import { may } from './rights.js';
-import { attempt, say } from './ui.js';
+import { ask, attempt, say } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -22,6 +23,11 @@ export function canStop(database) {
 }
 
 /** @param {Database} database */
+export function canRestart(database) {
+  return may('can_scale') && database.state === 'ready' && !database.restoring;
+}
+
+/** @param {Database} database */
 export function wake(database) {
   return attempt(async () => {
     await post(`${pathOf(database)}/start`);
@@ -34,6 +40,20 @@ export function stop(database) {
   return attempt(async () => {
     await post(`${pathOf(database)}/stop`);
     say(t('falling_asleep', database));
+  });
+}
+
+/** @param {Database} database */
+export function askToRestart(database) {
+  ask({
+    title: t('restart_title', database),
+    action: t('restart'),
+    dangerous: true,
+    view: () => html`<p>${t('restart_hint')}</p>`,
+    work: async () => {
+      await post(`${pathOf(database)}/restart`);
+      say(t('restarted', database));
+    },
   });
 }
 

@@ -11,6 +11,7 @@ const CAUSES = {
   resize: /\bL(\d) to L(?!\1)\d/,
   restore: /\brestored?\b|^(reset|recovery) to/i,
   expiry: /\bexpired\b/i,
+  restart: /\ba restart was requested\b/,
 };
 
 /** The server's reasons that say no more than the Console's own text for the change. */
@@ -71,7 +72,7 @@ export function hasRoutineReason({ reason = '' }) {
 /** Returns the names of the texts that could explain a change, the most exact first. @param {Happening} event */
 export function reasonWords(event) {
   if (event.kind === 'takeover') {
-    return ['why_takeover'];
+    return [causesOf(event).includes('restart') ? 'why_takeover_restart' : 'why_takeover'];
   }
   return [...causesOf(event).map((cause) => `why_${event.to}_${cause}`), `why_${event.from}_${event.to}`, `why_${event.to}`];
 }

@@ -2,7 +2,7 @@
 
 import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
-import { askToDelete, branch, canStop, canWake, stop, wake } from './actions.js';
+import { askToDelete, askToRestart, branch, canRestart, canStop, canWake, stop, wake } from './actions.js';
 import { newest } from './activity-rows.js';
 import { addressOf, ApiError, get, getTagged, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
@@ -281,6 +281,7 @@ export class DatabasePage {
         <div class="actions">
           ${may('can_create_db') && !database.import ? html`<button class="quiet" @click=${() => branch(database)}>${t('create_branch')}</button>` : nothing}
           ${canWake(database) ? html`<button class="primary" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}
+          ${canRestart(database) ? html`<button class="quiet" @click=${() => askToRestart(database)}>${t('restart')}</button>` : nothing}
           ${canStop(database) ? html`<button class="quiet" @click=${() => stop(database)}>${t('stop')}</button>` : nothing}
           ${may('can_delete')
             ? html`<button class="quiet bad" @click=${() => askToDelete(database, () => (location.hash = '#/databases'))}>${t('delete')}</button>`

@@ -95,6 +95,7 @@ class ClientIT {
             "db repair T/shop O",
             "db damage O",
             "operations T/shop O",
+            "db restart T/shop --wait O",
             "db stop T/shop --wait O",
             "db delete T/shop --yes --wait O",
             "db list T --deleted O",

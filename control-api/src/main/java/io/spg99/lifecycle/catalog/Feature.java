@@ -43,6 +43,9 @@ public record Feature(String name, Format format) {
     /** Beside an older node, the check of an upgrade has no trial, and that of a change of build fails. */
     public static final Feature TRIAL_CHECKS = new Feature("the trial of a check", Format.V12);
 
+    /** An older node would drop the request. It records no version. */
+    public static final Feature RESTART = new Feature("the restart of a database", Format.V14);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

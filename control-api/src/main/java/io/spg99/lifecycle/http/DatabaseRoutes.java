@@ -36,7 +36,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** Databases: create, branch, list, describe, change, delete, start, stop, scale. */
+/** Databases: create, branch, list, describe, change, delete, start, stop, restart, scale. */
 final class DatabaseRoutes {
 
     private static final List<String> CHANGE =
@@ -94,6 +94,7 @@ final class DatabaseRoutes {
                         .optionalBody(List.of("name", "tenant")),
                 Route.post(one + "/start", this::start).rightsOf(Use.START_OR_STOP),
                 Route.post(one + "/stop", this::stop).rightsOf(Use.START_OR_STOP),
+                Route.post(one + "/restart", this::restart).rightsOf(Use.START_OR_STOP),
                 Route.post(one + "/sleep-if-unused", this::sleepIfUnused).rightsOf(Use.START_OR_STOP),
                 Route.post(one + "/scale", this::scale)
                         .rightsOf(Use.START_OR_STOP)
@@ -278,6 +279,10 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> stop(ApiRequest request) {
         return act(request, "stopping a database", new Change.Stop(request.target()));
+    }
+
+    private CompletionStage<HttpResponse> restart(ApiRequest request) {
+        return act(request, "restarting a database", new Change.Restart(request.target()));
     }
 
     /** It disturbs no client, so it also works with disabled lifecycle actions. The sleep has its own event. */

@@ -51,6 +51,8 @@ public sealed interface Change {
 
     record Stop(Target target) implements Change {}
 
+    record Restart(Target target) implements Change {}
+
     record SleepIfUnused(Target target) implements Change {}
 
     /** The options of {@code ALTER DATABASE}. An empty one stays as it is. */

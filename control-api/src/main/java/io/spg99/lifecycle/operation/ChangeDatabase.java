@@ -7,6 +7,7 @@ import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Operation;
@@ -46,6 +47,7 @@ final class ChangeDatabase {
             case Change.Scale scale -> update(caller, found, view -> scale(view, scale.profile()));
             case Change.Start start -> start(found.id()).thenCompose(services::applied);
             case Change.Stop stop -> databases.stop(found.id()).thenCompose(services::applied);
+            case Change.Restart restart -> restart(found.id());
             case Change.SleepIfUnused sleep ->
                 databases.sleepIfUnused(found.id()).thenCompose(services::applied);
             case Change.Flags flags ->
@@ -73,6 +75,7 @@ final class ChangeDatabase {
             case Change.Scale scale -> Use.START_OR_STOP;
             case Change.Start start -> Use.START_OR_STOP;
             case Change.Stop stop -> Use.START_OR_STOP;
+            case Change.Restart restart -> Use.START_OR_STOP;
             case Change.SleepIfUnused sleep -> Use.START_OR_STOP;
             case Change.Flags flags ->
                 !flags.allowsConnections().orElse(true)
@@ -82,6 +85,20 @@ final class ChangeDatabase {
             case Change.Statement statement -> Use.ALTER;
             case Change.Disconnect disconnect -> Use.DISCONNECT;
         };
+    }
+
+    /** The generation comes from the actor, because the catalog's copy may lag. One that is still starting is new enough. */
+    private CompletionStage<Applied> restart(String id) {
+        services.whyNot(Feature.RESTART).ifPresent(reason -> {
+            throw Refused.conflict(reason);
+        });
+        return databases
+                .describe(id)
+                .thenCompose(services::applied)
+                .thenApply(Applied::view)
+                .thenCompose(view -> databases.restart(
+                        id, view.state().equals(Lifecycle.BOOTING.word()) ? view.generation() - 1 : view.generation()))
+                .thenCompose(services::applied);
     }
 
     /** Each database may do this, also one that may not reach the others. */

@@ -75,7 +75,9 @@ class FormatTest {
                         Format.V11,
                         Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD"),
                         Format.V12,
-                        Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE", "TRIAL_CHECKS")),
+                        Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE", "TRIAL_CHECKS"),
+                        Format.V14,
+                        Set.of("RESTART")),
                 features);
     }
 

@@ -207,6 +207,11 @@ final class FakeDatabases implements Databases, Histories {
     }
 
     @Override
+    public CompletionStage<DatabaseReply> restart(String databaseId, int generation) {
+        return to(databaseId, "booting");
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size) {
         Known database = known.get(databaseId);
         return database == null

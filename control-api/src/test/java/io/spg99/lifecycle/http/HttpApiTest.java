@@ -249,6 +249,8 @@ class HttpApiTest {
         assertEquals("booting", post(path + "/start", "").text("state"));
         assertEquals("booting", post(DISABLED, path + "/sleep-if-unused", "").text("state"));
         assertEquals("stopping", post(path + "/stop", "{}").text("state"));
+        assertEquals("booting", post(path + "/restart", "").text("state"));
+        assertEquals("stopping", post(path + "/stop", "").text("state"));
         Answer changed = patch(path, "{\"idle_timeout\":\"never\",\"max_profile\":\"L4\"}");
         assertEquals(200, changed.status());
         assertEquals("never", changed.text("idle_timeout"));
@@ -504,6 +506,7 @@ class HttpApiTest {
         String path = database(tenant, "app");
         assertError(409, "OperationDisabled", post(DISABLED, path + "/start", ""));
         assertError(409, "OperationDisabled", post(DISABLED, path + "/stop", ""));
+        assertError(409, "OperationDisabled", post(DISABLED, path + "/restart", ""));
         assertError(409, "OperationDisabled", post(DISABLED, tenant + "/dbs", "{\"name\":\"b\",\"initial_scale\":1}"));
         assertError(
                 409,

@@ -190,6 +190,18 @@ class PostgresVersionsTest {
     }
 
     @Test
+    void givenAnOlderMember_thenARestartIsRefused() {
+        NODES.withoutFormat7 = List.of("db3:7355");
+
+        assertRefused(
+                409,
+                "POST",
+                "old/restart",
+                "",
+                "the restart of a database cannot be used until the upgrade is complete");
+    }
+
+    @Test
     void aNewDatabaseGetsABuildThatAllNodesHave() {
         assertEquals(Optional.of("18-icu"), buildOfNew("text", "{'postgres_version':'18'}"));
         assertEquals(Optional.of("17-icu"), buildOfNew("named", "{'postgres_build':'17-icu'}"));

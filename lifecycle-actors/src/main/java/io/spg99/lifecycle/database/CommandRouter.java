@@ -166,7 +166,8 @@ record CommandRouter(
                 perform(
                         database,
                         parts.status.acceptAfter(Step.act(() -> parts.jobs.onDue(due.since())), due.replyTo()));
-            case Stop stop -> perform(database, parts.stopping.onStop(database, stop.replyTo()));
+            case Stop stop -> onStop(database, stop);
+            case Database.Restart restart -> perform(database, parts.restarting.onRestart(restart));
             case Database.SleepIfUnused sleep ->
                 perform(database, parts.stopping.onSleepIfUnused(database, sleep.replyTo()));
             case Disconnect disconnect ->
@@ -316,6 +317,11 @@ record CommandRouter(
 
     // ---- messages that concern more than one part --------------------------------------------------------------
 
+    private Effect<DatabaseEvent, DatabaseState> onStop(Existing database, Stop stop) {
+        parts.restarting.onStopRequested();
+        return perform(database, parts.stopping.onStop(database, stop.replyTo()));
+    }
+
     /** A handoff that begins here sends Leave again when the old writer has stopped, or when it has failed. */
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
         if (parts.handoff.awaitsLeave()) {
@@ -332,8 +338,9 @@ record CommandRouter(
         return parts.historyEvents.staysToArchive(database) ? effects.none() : effects.stop();
     }
 
-    /** Leaving the node, a restore and a handoff freeze the pools. */
+    /** Leaving the node, a restore, a restart and a handoff freeze the pools. */
     private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
+        parts.restarting.onDrained(database);
         if (parts.restoration.isDraining(database)) {
             parts.restoration.onDrained();
             parts.historyEvents.proceedLater();
@@ -384,6 +391,11 @@ record CommandRouter(
         parts.watch.note(database, event);
         if (parts.standby.keeps(event.generation())) {
             return perform(database, parts.standby.onEvent(database, event));
+        }
+        if (event instanceof GenerationEvent.Ended ended && parts.restarting.awaits(database, ended)) {
+            return perform(
+                    database,
+                    parts.restarting.onEnded(database, ended, end -> parts.computeEvents.onEvent(database, end)));
         }
         if (event instanceof GenerationEvent.Jobs report) {
             return runNow(() -> parts.computes
@@ -453,6 +465,9 @@ record CommandRouter(
             case STANDBY -> perform(database, parts.standby.onTimer(database));
             case STANDBY_START -> perform(database, parts.standby.onStartDue(database));
             case WATCH_WRITER -> perform(database, Step.act(parts.watch::onTimer));
+            case RESTART_DRAINED -> runNow(() -> parts.restarting.onDrained(database));
+            case RESTART_DEADLINE -> perform(database, parts.restarting.onDeadline(database));
+            case RESTART_START -> perform(database, parts.restarting.onStartDue(database));
             case PROJECT -> runNow(() -> parts.projection.project(database));
         };
     }
@@ -481,6 +496,7 @@ record CommandRouter(
             parts.jobs.proceed(database);
             parts.standby.proceed(database);
             parts.watch.proceed(database);
+            parts.restarting.proceed(database);
             parts.projection.removeEndedTrouble(database);
             return effects.none();
         }
@@ -490,6 +506,7 @@ record CommandRouter(
                     parts.jobs.proceed((Existing) state);
                     parts.standby.proceed((Existing) state);
                     parts.watch.proceed((Existing) state);
+                    parts.restarting.proceed((Existing) state);
                     parts.projection.removeEndedTrouble((Existing) state);
                 });
     }

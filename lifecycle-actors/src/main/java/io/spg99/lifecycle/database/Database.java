@@ -146,6 +146,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Stops the writer, or cancels its start; answered at once. */
     public record Stop(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
+    /** See {@link Databases#restart}. */
+    public record Restart(int generation, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
+
     /** See {@link Databases#sleepIfUnused}; answered at once. */
     public record SleepIfUnused(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 

@@ -45,6 +45,7 @@ import io.spg99.lifecycle.database.writer.Failover;
 import io.spg99.lifecycle.database.writer.Passivation;
 import io.spg99.lifecycle.database.writer.Reconfiguration;
 import io.spg99.lifecycle.database.writer.Renaming;
+import io.spg99.lifecycle.database.writer.Restarting;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.database.writer.Waking;
 import java.util.Optional;
@@ -74,6 +75,7 @@ final class DatabaseParts {
     final WriterWatch watch;
     final StandbyKeeper standby;
     final Waking waking;
+    final Restarting restarting;
     final FullNode fullNode;
     final JobScheduler jobs;
     final Creation creation;
@@ -172,6 +174,7 @@ final class DatabaseParts {
         cancellation = new OperationCancellation(actor, status, restoration, historyEvents, creation, removal);
         waking = new Waking(
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
+        restarting = new Restarting(actor, computes, pools, maintenance, status, boot, stopping, failover);
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);
         renaming = new Renaming(actor, stopping, status);
         fullNode = new FullNode(actor, computes, pools, demand, replicas, stopping, moving);

@@ -37,6 +37,16 @@ public interface Databases {
 
     CompletionStage<DatabaseReply> stop(String databaseId);
 
+    /**
+     * Replaces the writer, or starts one. It is answered when a later generation serves or starts. Only a node of format
+     * 14 knows this request.
+     *
+     * @param generation the one to replace, so that a repeated request does not replace its successor
+     */
+    default CompletionStage<DatabaseReply> restart(String databaseId, int generation) {
+        return CompletableFuture.completedStage(new DatabaseReply.Conflict("these databases cannot be restarted"));
+    }
+
     /** Lets the database sleep before its idle timeout if it has no client in a few seconds. It may do nothing. */
     default CompletionStage<DatabaseReply> sleepIfUnused(String databaseId) {
         return describe(databaseId);

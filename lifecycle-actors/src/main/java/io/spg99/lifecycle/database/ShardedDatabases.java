@@ -233,6 +233,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<DatabaseReply> restart(String databaseId, int generation) {
+        return askRepeatable(databaseId, replyTo -> new Database.Restart(generation, replyTo), createTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> sleepIfUnused(String databaseId) {
         return allHostsHave(SLEEPS_IF_UNUSED)
                 ? askRepeatable(databaseId, Database.SleepIfUnused::new, askTimeout)

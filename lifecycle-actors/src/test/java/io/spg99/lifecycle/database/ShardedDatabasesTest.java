@@ -106,6 +106,7 @@ class ShardedDatabasesTest {
                 new Database.Start(true, replies.getRef()),
                 new Database.JobsDue(Instant.EPOCH, replies.getRef()),
                 new Database.Stop(replies.getRef()),
+                new Database.Restart(2, replies.getRef()),
                 new Database.SleepIfUnused(replies.getRef()),
                 new Database.Change(Samples.TUNABLES, Optional.of(Profile.L2), replies.getRef()),
                 new Database.Scale(Profile.L3, replies.getRef()),

@@ -181,6 +181,24 @@ class StandbyTest {
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
     }
 
+    @Test
+    void givenARestart_thenTheStandbyTakesOverAfterACleanStop_andOnlyThenIsTheCallerAnswered() {
+        follows();
+        world.deliver(new Database.Restart(2, world.replies.getRef()));
+        seconds(1);
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.expectPools(PoolsCommand.Freeze.class);
+        world.expectPools(PoolsCommand.WriterGone.class);
+
+        world.ended(2, "stopped");
+        world.expectPools(PoolsCommand.WriterGone.class);
+        promised(world.expectQuorum(QuorumCommand.Prepare.class), END);
+        promoted();
+
+        DatabaseView answer = world.accepted();
+        assertEquals(List.of("ready", 3), List.of(answer.state(), answer.generation()));
+    }
+
     // ---- while it follows ---------------------------------------------------------------------------------------
 
     @Test

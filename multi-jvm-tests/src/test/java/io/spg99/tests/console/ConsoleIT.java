@@ -160,6 +160,12 @@ class ConsoleIT {
         browser.click("dialog button", "Shorten");
         browser.see(".happenings .change", "History retention: 1d");
 
+        browser.click("button", "Restart");
+        browser.see("dialog", "Restart shop?");
+        browser.click("dialog button", "Restart");
+        browser.see(".message", "shop gets a new server.");
+        browser.see(".happenings li", "restarted");
+
         browser.click("button", "Stop");
         browser.see(".now .state", "Asleep");
         browser.click("button", "Delete");

@@ -68,6 +68,12 @@ public enum Timer {
     STANDBY_START,
     /** The writer is in use, and may need a probe. */
     WATCH_WRITER,
+    /** Running transactions have had their time to finish before a restart. */
+    RESTART_DRAINED,
+    /** The writer has not stopped cleanly in time for a restart. */
+    RESTART_DEADLINE,
+    /** A restart finds the database without a writer. */
+    RESTART_START,
     /** A failed write to the catalog is due again. */
     PROJECT
 }

@@ -5,7 +5,6 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.WriterLocation;
-import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
@@ -338,7 +337,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     private static Optional<TimelineId> newId() {
-        return Optional.of(SealPlans.id(UUID.randomUUID()));
+        return Optional.of(new TimelineId(UUID.randomUUID().toString().replace("-", "")));
     }
 
     /** Tells whether a request with an ID may be repeated. An older node would ignore the ID, and execute it again. */

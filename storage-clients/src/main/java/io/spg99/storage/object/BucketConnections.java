@@ -108,10 +108,8 @@ final class BucketConnections implements SdkHttpClient {
         };
     }
 
-    /** A signed body is sent in chunks, and its own length is in another header. */
     private static long length(SdkHttpHeaders headers) {
-        return headers.firstMatchingHeader("x-amz-decoded-content-length")
-                .or(() -> headers.firstMatchingHeader("Content-Length"))
+        return headers.firstMatchingHeader("Content-Length")
                 .map(Long::parseLong)
                 .orElse(0L);
     }

@@ -149,8 +149,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .serviceConfiguration(S3Configuration.builder()
                         // It costs a round trip, and not every server answers it.
                         .expectContinueEnabled(false)
-                        // Google does not decode a body that is signed in chunks.
-                        .chunkedEncodingEnabled(!google)
+                        // Google and Cloudflare R2 do not decode a body that is signed in chunks.
+                        .chunkedEncodingEnabled(false)
                         .build())
                 // Not every server knows the newer checksums. All know Content-MD5, which some buckets insist on.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)

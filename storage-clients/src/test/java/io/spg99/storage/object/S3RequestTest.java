@@ -160,4 +160,14 @@ class S3RequestTest {
                         .toList(),
                 encrypted);
     }
+
+    @Test
+    void givenPlainHttp_whenPut_thenTheBodyIsNotSignedInChunks() throws IOException {
+        try (S3ObjectStore store = store(HANG)) {
+            store.putIfAbsent("a", new byte[5]);
+        }
+
+        assertEquals("5", asked.getFirst().getFirst("Content-Length"));
+        assertFalse(asked.getFirst().containsKey("Content-Encoding"));
+    }
 }

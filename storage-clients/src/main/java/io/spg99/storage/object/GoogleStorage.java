@@ -3,6 +3,7 @@ package io.spg99.storage.object;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -70,9 +71,11 @@ record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity
                 || request.firstMatchingHeader(IF_NONE_MATCH).isEmpty()) {
             return AMAZON.signer().sign(unsigned);
         }
+        // The SDK corrects this clock when the server refuses a request for its time.
+        Clock clock = unsigned.requireProperty(SIGNING_CLOCK, Clock.systemUTC());
         try {
             return SignedRequest.builder()
-                    .request(signConditionalPut(request, unsigned.identity()))
+                    .request(signConditionalPut(request, unsigned.identity(), clock.instant()))
                     .payload(unsigned.payload().orElse(null))
                     .build();
         } catch (GeneralSecurityException e) {
@@ -85,9 +88,9 @@ record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity
         throw new UnsupportedOperationException("the object store has only blocking clients");
     }
 
-    private SdkHttpRequest signConditionalPut(SdkHttpRequest put, AwsCredentialsIdentity key)
+    private SdkHttpRequest signConditionalPut(SdkHttpRequest put, AwsCredentialsIdentity key, Instant now)
             throws GeneralSecurityException {
-        String time = TIME.format(Instant.now());
+        String time = TIME.format(now);
         List<String> scope = List.of(time.substring(0, time.indexOf('T')), region, "storage", "goog4_request");
         SortedMap<String, String> headers = new TreeMap<>();
         put.firstMatchingHeader("Content-MD5").ifPresent(md5 -> headers.put("content-md5", md5));

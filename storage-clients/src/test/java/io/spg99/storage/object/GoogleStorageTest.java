@@ -19,6 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -37,6 +40,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.auth.spi.signer.HttpSigner;
+import software.amazon.awssdk.http.auth.spi.signer.SignedRequest;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 
 /** Runs against a local mock of the XML API of Google Cloud Storage, which has no multipart uploads. */
 class GoogleStorageTest {
@@ -214,6 +222,23 @@ class GoogleStorageTest {
             assertEquals(Set.of(), objects.keySet());
             assertThrows(IOException.class, amazon::requireConditionalWrites);
         }
+    }
+
+    @Test
+    void givenAClockThatTheSdkHasCorrected_whenAPutIsSigned_thenItHasThatTime() {
+        SdkHttpRequest put = SdkHttpRequest.builder()
+                .method(SdkHttpMethod.PUT)
+                .uri(URI.create("http://127.0.0.1/spg99/a"))
+                .putHeader("If-None-Match", "*")
+                .build();
+        Clock corrected = Clock.fixed(Instant.parse("2031-02-03T04:05:06Z"), ZoneOffset.UTC);
+
+        SignedRequest signed = new GoogleStorage("auto")
+                .sign(request -> request.request(put)
+                        .identity(AwsCredentialsIdentity.create("key", "secret"))
+                        .putProperty(HttpSigner.SIGNING_CLOCK, corrected));
+
+        assertEquals(Optional.of("20310203T040506Z"), signed.request().firstMatchingHeader("x-goog-date"));
     }
 
     /** No client is made for these endpoints. */

@@ -30,7 +30,6 @@ public final class BucketProbe implements AutoCloseable {
     private static final String S3 = "spg99.object-storage.s3.";
 
     private static final int FORBIDDEN = 403;
-    private static final int SERVER_BUSY = 503;
 
     private static final byte[] CONTENT = "0123456789".getBytes(StandardCharsets.US_ASCII);
 
@@ -44,7 +43,7 @@ public final class BucketProbe implements AutoCloseable {
 
     public BucketProbe(S3Settings settings, RequestObserver observer, Duration limit) {
         this.settings = settings;
-        this.store = new S3ObjectStore(settings, settings.isGoogle(), observer, limit, limit);
+        this.store = new S3ObjectStore(settings, settings.isGoogle(), observer, BucketLimits.ofProbe(limit));
     }
 
     /**
@@ -189,7 +188,9 @@ public final class BucketProbe implements AutoCloseable {
     }
 
     private Fault refusedWithOtherCode(String action, S3Exception refusal, String code) {
-        if (action.equals("write") && settings.encryption().isPresent() && refusal.statusCode() != SERVER_BUSY) {
+        if (action.equals("write")
+                && settings.encryption().isPresent()
+                && refusal.statusCode() != S3ObjectStore.UNAVAILABLE) {
             return new Fault(
                     "the server refuses to write an encrypted object, with status %d %s"
                             .formatted(refusal.statusCode(), code)

@@ -69,13 +69,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /** One put sends this many parts at once. */
     private static final int PARALLEL_PARTS = 8;
 
-    /** For one attempt, beside the time for what is sent, and for a wait for the next bytes. */
-    private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(30);
+    /** A call has the time to send its body this often. */
+    private static final int SENDINGS = 5;
 
-    /** For a call with all its attempts, beside the time for what is sent. */
-    private static final Duration CALL_LIMIT = Duration.ofMinutes(2);
-
-    private static final int ATTEMPTS = 5;
+    /** Attempts of a put that meets another one's. */
+    private static final int CONFLICT_ATTEMPTS = 5;
 
     /** For the probe at the start, which nothing depends on if nobody answers. */
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(10);
@@ -91,6 +89,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     static final int PRECONDITION_FAILED = 412;
     static final int RANGE_NOT_SATISFIABLE = 416;
     static final int NOT_IMPLEMENTED = 501;
+    static final int UNAVAILABLE = 503;
 
     private final S3Client client;
 
@@ -103,25 +102,23 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private final String prefix;
     private final @Nullable String encryption;
     private final @Nullable String kmsKeyId;
-    private final Duration attemptLimit;
-    private final Duration callLimit;
+    private final BucketLimits limits;
 
     public S3ObjectStore(S3Settings settings) {
         this(settings, RequestObserver.NONE);
     }
 
     public S3ObjectStore(S3Settings settings, RequestObserver observer) {
-        this(settings, settings.isGoogle(), observer, ATTEMPT_LIMIT, CALL_LIMIT);
+        this(settings, settings.isGoogle(), observer, BucketLimits.DEFAULT);
     }
 
     /** With other time limits. */
-    S3ObjectStore(S3Settings settings, Duration attemptLimit, Duration callLimit) {
-        this(settings, settings.isGoogle(), RequestObserver.NONE, attemptLimit, callLimit);
+    S3ObjectStore(S3Settings settings, BucketLimits limits) {
+        this(settings, settings.isGoogle(), RequestObserver.NONE, limits);
     }
 
     /** @param google the server is Google Cloud Storage */
-    S3ObjectStore(
-            S3Settings settings, boolean google, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
+    S3ObjectStore(S3Settings settings, boolean google, RequestObserver observer, BucketLimits limits) {
         this.google = google;
         this.bucket = settings.bucket();
         this.prefix = settings.prefix().isEmpty() ? "" : settings.prefix() + "/";
@@ -129,14 +126,13 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 settings.encryption().map(S3Settings.Encryption::algorithm).orElse(null);
         this.kmsKeyId =
                 settings.encryption().flatMap(S3Settings.Encryption::kmsKeyId).orElse(null);
-        this.attemptLimit = attemptLimit;
-        this.callLimit = callLimit;
+        this.limits = limits;
         AwsCredentialsProvider credentials = settings.credentials()
                 .<AwsCredentialsProvider>map(given -> StaticCredentialsProvider.create(credentials(given)))
                 .orElseGet(() -> DefaultCredentialsProvider.builder().build());
-        BucketConnections asking = new BucketConnections(attemptLimit, settings.caFile(), observer);
+        BucketConnections asking = new BucketConnections(limits.attempt(), settings.caFile(), observer);
         BucketConnections sending =
-                new BucketConnections(attemptLimit.plusSeconds(PART / SLOWEST), settings.caFile(), observer);
+                new BucketConnections(limits.attempt().plusSeconds(PART / SLOWEST), settings.caFile(), observer);
         this.pools = List.of(asking, sending);
         this.client = client(settings, credentials, asking);
         this.sender = client(settings, credentials, sending);
@@ -156,9 +152,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .httpClient(connections)
-                .overrideConfiguration(override -> override.apiCallAttemptTimeout(attemptLimit)
-                        .apiCallTimeout(callLimit)
-                        .retryStrategy(retry -> retry.maxAttempts(ATTEMPTS)));
+                .overrideConfiguration(override -> override.apiCallAttemptTimeout(limits.attempt())
+                        .apiCallTimeout(limits.call())
+                        .retryStrategy(limits.retryStrategy()));
         settings.endpoint()
                 .ifPresent(endpoint -> builder.endpointOverride(endpoint).forcePathStyle(true));
         if (google) {
@@ -210,7 +206,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                     request -> newObject(request, name)
                             .ifNoneMatch("*")
                             .contentMD5(empty.md5())
-                            .overrideConfiguration(limits -> limits.apiCallTimeout(PROBE_LIMIT)),
+                            .overrideConfiguration(override -> override.apiCallTimeout(PROBE_LIMIT)),
                     empty.body());
             return true;
         } catch (S3Exception e) {
@@ -275,7 +271,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             sender.putObject(
                     request -> newObject(request, name)
                             .contentMD5(upload.md5())
-                            .overrideConfiguration(limits -> limit(limits, upload.length())),
+                            .overrideConfiguration(override -> limit(override, upload.length())),
                     upload.body());
         } catch (SdkException e) {
             throw failed("written", name, e);
@@ -289,14 +285,14 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                         request -> newObject(request, name)
                                 .ifNoneMatch("*")
                                 .contentMD5(content.md5())
-                                .overrideConfiguration(limits -> limit(limits, content.length())),
+                                .overrideConfiguration(override -> limit(override, content.length())),
                         content.body()));
     }
 
-    private void limit(AwsRequestOverrideConfiguration.Builder limits, long sent) {
+    private void limit(AwsRequestOverrideConfiguration.Builder override, long sent) {
         Duration sending = Duration.ofSeconds(sent / SLOWEST);
-        limits.apiCallAttemptTimeout(attemptLimit.plus(sending))
-                .apiCallTimeout(callLimit.plus(sending.multipliedBy(ATTEMPTS)));
+        override.apiCallAttemptTimeout(limits.attempt().plus(sending))
+                .apiCallTimeout(limits.call().plus(sending.multipliedBy(SENDINGS)));
     }
 
     private interface Attempt {
@@ -308,7 +304,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
      * tried again then, from its beginning.
      */
     private boolean putUnlessThere(String name, Attempt attempt) throws IOException {
-        for (int left = ATTEMPTS - 1; ; left--) {
+        for (int left = CONFLICT_ATTEMPTS - 1; ; left--) {
             try {
                 attempt.run();
                 return true;
@@ -320,7 +316,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 if (e.statusCode() != CONFLICT || left == 0) {
                     throw failed("written", name, e);
                 }
-                pause(CONFLICT_PAUSE.multipliedBy(1L << (ATTEMPTS - 1 - left)));
+                pause(CONFLICT_PAUSE.multipliedBy(1L << (CONFLICT_ATTEMPTS - 1 - left)));
             } catch (SdkException e) {
                 throw failed("written", name, e);
             }
@@ -347,7 +343,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             // The server puts the parts together before it answers.
             sender.completeMultipartUpload(request -> request.bucket(bucket)
                     .key(name)
-                    .overrideConfiguration(limits -> limit(limits, PART))
+                    .overrideConfiguration(override -> limit(override, PART))
                     .uploadId(upload)
                     .ifNoneMatch("*")
                     .multipartUpload(completed -> completed.parts(parts)));
@@ -372,7 +368,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                                     .uploadId(upload)
                                     .partNumber(number)
                                     .contentMD5(part.md5())
-                                    .overrideConfiguration(limits -> limit(limits, part.length())),
+                                    .overrideConfiguration(override -> limit(override, part.length())),
                             part.body())
                     .eTag();
             return CompletedPart.builder().partNumber(number).eTag(tag).build();

@@ -1,6 +1,5 @@
 package io.spg99.storage.object;
 
-import static io.spg99.testing.rules.Limits.HANG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -166,7 +165,7 @@ class GoogleStorageTest {
 
     private S3ObjectStore store(boolean google, String secret) {
         S3Settings settings = settings("http://127.0.0.1:" + server.getAddress().getPort(), secret);
-        return new S3ObjectStore(settings, google, RequestObserver.NONE, HANG, HANG);
+        return new S3ObjectStore(settings, google, RequestObserver.NONE, ScriptedBucket.patient());
     }
 
     @Test

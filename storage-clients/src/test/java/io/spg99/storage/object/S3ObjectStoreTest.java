@@ -17,6 +17,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -134,7 +135,7 @@ class S3ObjectStoreTest extends S3Contract {
     }
 
     @Test
-    void givenAServerThatIsBusyForAMoment_whenAsked_thenItIsAskedAgainLaterEachTime() throws Exception {
+    void givenAServerThatIsBusyForAMoment_whenAsked_thenItIsAskedAgain() throws Exception {
         proxy.answer(FaultyProxy.BUSY, FaultyProxy.BUSY, FaultyProxy.BUSY);
         assertTrue(faulty.putIfAbsent("busy/a", new byte[] {1}));
         assertEquals(4, proxy.asked());
@@ -146,19 +147,19 @@ class S3ObjectStoreTest extends S3Contract {
     }
 
     @Test
-    void givenAServerThatStaysBusy_whenAsked_thenItFailsAfterFiveTimesAndNamesTheObject() {
-        proxy.answer(FaultyProxy.BUSY, FaultyProxy.BUSY, FaultyProxy.BUSY, FaultyProxy.BUSY, FaultyProxy.BUSY);
+    void givenAServerThatStaysBusy_whenAsked_thenItFailsAfterEightTimesAndNamesTheObject() {
+        proxy.answer(Collections.nCopies(8, FaultyProxy.BUSY).toArray(Integer[]::new));
         IOException e = assertThrows(IOException.class, () -> faulty.putIfAbsent("busy/b", new byte[] {1}));
         assertTrue(String.valueOf(e.getMessage()).contains("a/platform/busy/b"), e.getMessage());
-        assertEquals(5, proxy.asked());
+        assertEquals(8, proxy.asked());
     }
 
     @Test
     void givenAnAnswerThatDoesNotCome_whenItsTimeIsOver_thenItIsAskedAgain() throws Exception {
         store.putIfAbsent("stalled/a", new byte[] {1, 2});
         // Limits that a test can wait for.
-        try (S3ObjectStore hurried =
-                new S3ObjectStore(settings(proxy.port()), Duration.ofMillis(700), Duration.ofSeconds(2))) {
+        try (S3ObjectStore hurried = new S3ObjectStore(
+                settings(proxy.port()), new BucketLimits(Duration.ofMillis(700), Duration.ofSeconds(2), 5))) {
             proxy.answer(FaultyProxy.STALL);
             assertArrayEquals(new byte[] {2}, hurried.read("stalled/a", 1, 1));
             assertEquals(2, proxy.asked());

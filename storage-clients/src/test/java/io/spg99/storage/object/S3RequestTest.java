@@ -104,8 +104,7 @@ class S3RequestTest {
                         "spg99",
                         "",
                         Optional.of(new S3Settings.Credentials("key", "secret", Optional.of("for an hour")))),
-                attemptLimit,
-                attemptLimit.multipliedBy(2));
+                new BucketLimits(attemptLimit, attemptLimit.multipliedBy(2), 5));
     }
 
     @Test

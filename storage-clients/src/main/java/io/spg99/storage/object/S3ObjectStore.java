@@ -30,6 +30,7 @@ import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.AbortableInputStream;
+import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -129,7 +130,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         this.limits = limits;
         AwsCredentialsProvider credentials = settings.credentials()
                 .<AwsCredentialsProvider>map(given -> StaticCredentialsProvider.create(credentials(given)))
-                .orElseGet(() -> DefaultCredentialsProvider.builder().build());
+                // This supplier reads ~/.aws/credentials again when the file changes.
+                .orElseGet(() -> DefaultCredentialsProvider.builder()
+                        .profileFile(ProfileFileSupplier.defaultSupplier())
+                        .build());
         BucketConnections asking = new BucketConnections(limits.attempt(), settings.caFile(), observer);
         BucketConnections sending =
                 new BucketConnections(limits.attempt().plusSeconds(PART / SLOWEST), settings.caFile(), observer);

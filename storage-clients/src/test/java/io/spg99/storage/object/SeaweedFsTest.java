@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.thread.Parallel;
+import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.testing.TestCa;
 import io.spg99.testing.rules.SeaweedFs;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
@@ -17,36 +19,49 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract on SeaweedFS, and what only a real server can show: races and long listings. */
+/** The contract on SeaweedFS over HTTPS, and what only a real server can show: races and long listings. */
 @Slow
 class SeaweedFsTest extends S3Contract {
 
     @TempDir
     static Path directory;
 
+    private static TlsIdentity identity;
     private static SeaweedFs server;
     private static S3ObjectStore store;
 
     @BeforeAll
     static void start() throws IOException {
-        server = SeaweedFs.start(directory, () -> FreePort.on(InetAddress.getLoopbackAddress()));
+        identity = new TestCa(directory.resolve("tls")).issueForLocalhost(TestCa.KeyType.EC);
+        server = SeaweedFs.start(
+                directory,
+                () -> FreePort.on(InetAddress.getLoopbackAddress()),
+                Optional.of(new SeaweedFs.Tls(identity.certificate(), identity.key())));
         store = open(SeaweedFs.BUCKET);
     }
 
     private static S3ObjectStore open(String bucket) {
+        return open(bucket, Optional.of(identity.ca()));
+    }
+
+    private static S3ObjectStore open(String bucket, Optional<Path> caFile) {
         return new S3ObjectStore(new S3Settings(
                 Optional.of(server.endpoint()),
                 "us-east-1",
                 bucket,
                 "a/platform",
-                Optional.of(new S3Settings.Credentials(SeaweedFs.ACCESS_KEY, server.secretKey()))));
+                Optional.of(new S3Settings.Credentials(SeaweedFs.ACCESS_KEY, server.secretKey())),
+                caFile));
     }
 
     @AfterAll
@@ -71,6 +86,21 @@ class SeaweedFsTest extends S3Contract {
             assertThrowsExactly(IOException.class, () -> missing.list("a/"));
             assertThrowsExactly(IOException.class, () -> missing.listDirectories("a/"));
             assertThrowsExactly(IOException.class, () -> missing.putIfAbsent("a", new byte[1]));
+        }
+    }
+
+    @Test
+    void givenNoCaFileOrThatOfAnotherCa_whenACallIsMade_thenTheServerIsNotTrusted() throws IOException {
+        Path other = new TestCa(files, "another CA").issue("another").ca();
+
+        for (Optional<Path> caFile : List.of(Optional.<Path>empty(), Optional.of(other))) {
+            try (S3ObjectStore doubting = open(SeaweedFs.BUCKET, caFile)) {
+                IOException e = assertThrowsExactly(IOException.class, () -> doubting.exists("a"));
+                assertTrue(
+                        Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
+                                .anyMatch(SSLHandshakeException.class::isInstance),
+                        e::toString);
+            }
         }
     }
 

@@ -33,6 +33,9 @@ public final class SeaweedFs implements AutoCloseable {
         int next() throws IOException;
     }
 
+    /** The PEM files of a certificate for 127.0.0.1. */
+    public record Tls(Path certificate, Path key) {}
+
     private final String secretKey = UUID.randomUUID().toString();
     private final Map<String, Integer> httpPorts = new HashMap<>();
 
@@ -40,8 +43,9 @@ public final class SeaweedFs implements AutoCloseable {
     private final List<Path> sockets = new ArrayList<>();
 
     private final Process process;
+    private int httpsPort;
 
-    private SeaweedFs(Path program, Path directory, Ports ports) throws IOException {
+    private SeaweedFs(Path program, Path directory, Ports ports, Optional<Tls> tls) throws IOException {
         // Without the action Admin, a put does not create a missing bucket.
         Files.writeString(directory.resolve("s3.json"), """
             {"identities": [{"name": "spg99", "actions": ["Read", "Write", "List"],
@@ -72,6 +76,12 @@ public final class SeaweedFs implements AutoCloseable {
             httpPorts.put(part, http);
             sockets.add(Path.of("/tmp/seaweedfs-%s-grpc-%d.sock".formatted(part, grpc)));
         }
+        if (tls.isPresent()) {
+            httpsPort = ports.next();
+            command.add("-s3.port.https=" + httpsPort);
+            command.add("-s3.cert.file=" + tls.get().certificate());
+            command.add("-s3.key.file=" + tls.get().key());
+        }
         process = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
@@ -81,15 +91,20 @@ public final class SeaweedFs implements AutoCloseable {
 
     /** Returns when the bucket exists. It skips the calling test if SeaweedFS is not installed. */
     public static SeaweedFs start(Path directory, Ports ports) throws IOException {
+        return start(directory, ports, Optional.empty());
+    }
+
+    /** @param tls if it is present, {@link #endpoint} speaks HTTPS */
+    public static SeaweedFs start(Path directory, Ports ports, Optional<Tls> tls) throws IOException {
         Optional<Path> program = Stream.of(
                         System.getenv().getOrDefault("PATH", "").split(":", -1))
                 .map(entry -> Path.of(entry, "weed").toAbsolutePath())
                 .filter(Files::isExecutable)
                 .findFirst();
         assumeTrue(program.isPresent(), "SeaweedFS's program weed is not on the PATH");
-        SeaweedFs server = new SeaweedFs(program.orElseThrow(), Files.createDirectories(directory), ports);
+        SeaweedFs server = new SeaweedFs(program.orElseThrow(), Files.createDirectories(directory), ports, tls);
         try (HttpClient client = HttpClient.newHttpClient()) {
-            server.await(client, "GET", server.endpoint().resolve("/healthz"));
+            server.await(client, "GET", server.address("s3").resolve("/healthz"));
             server.await(client, "POST", server.address("filer").resolve("/buckets/" + BUCKET + "/"));
             return server;
         } catch (RuntimeException e) {
@@ -118,7 +133,7 @@ public final class SeaweedFs implements AutoCloseable {
     }
 
     public URI endpoint() {
-        return address("s3");
+        return httpsPort == 0 ? address("s3") : URI.create("https://" + HOST + ":" + httpsPort);
     }
 
     public String secretKey() {

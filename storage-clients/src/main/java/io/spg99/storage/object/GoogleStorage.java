@@ -37,6 +37,11 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  */
 record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity>, HttpSigner<AwsCredentialsIdentity> {
 
+    /** What the headers with an object's metadata begin with. */
+    static final String METADATA = "x-goog-meta-";
+
+    static final String AMAZON_METADATA = "x-amz-meta-";
+
     private static final AwsV4AuthScheme AMAZON = AwsV4AuthScheme.create();
 
     private static final String ALGORITHM = "GOOG4-HMAC-SHA256";
@@ -102,6 +107,13 @@ record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity
         headers.put("x-goog-content-sha256", PAYLOAD);
         headers.put("x-goog-date", time);
         headers.put("x-goog-if-generation-match", "0");
+        SdkHttpRequest.Builder signed = put.toBuilder().removeHeader(IF_NONE_MATCH);
+        put.forEachHeader((name, values) -> {
+            if (name.startsWith(AMAZON_METADATA)) {
+                signed.removeHeader(name);
+                headers.put(METADATA + name.substring(AMAZON_METADATA.length()), values.getFirst());
+            }
+        });
 
         String names = String.join(";", headers.keySet());
         // The empty line is the query, which a put of a whole object does not have.
@@ -119,7 +131,6 @@ record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity
                 signingKey,
                 String.join("\n", ALGORITHM, time, scopeText, HexFormat.of().formatHex(digest)));
 
-        SdkHttpRequest.Builder signed = put.toBuilder().removeHeader(IF_NONE_MATCH);
         headers.forEach(signed::putHeader);
         return signed.putHeader(
                         "Authorization",

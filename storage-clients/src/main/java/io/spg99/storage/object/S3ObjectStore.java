@@ -10,10 +10,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +40,7 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
@@ -45,9 +49,9 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
  * Object storage in a bucket. Needs a server that honours {@code If-None-Match: *} on writing, or Google's header
- * for the same ({@link GoogleStorage}): that is what keeps a name from being written twice. The client repeats what fails for a passing reason, waiting longer each
- * time. An answer that was lost and a repetition that finds the object there look the same: then a put says "exists", and
- * callers that need to know whose it is have it in the name or in the content.
+ * for the same ({@link GoogleStorage}): that is what keeps a name from being written twice. The client repeats what fails
+ * for a passing reason, and waits longer each time. A repeated put may find the object that it has written itself, and
+ * recognises it by a random ID in its metadata.
  */
 public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
@@ -84,6 +88,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     /** The range of a request that only asks whether an object exists. */
     static final String FIRST_BYTE = "bytes=0-0";
+
+    /** The name of the metadata that tells which call has written an object. */
+    private static final String PUT_ID = "spg99-put";
 
     static final int NOT_FOUND = 404;
     static final int CONFLICT = 409;
@@ -255,7 +262,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             }
             // Google's multipart uploads take no precondition, so they would replace another writer's object.
             if (large && !google) {
-                return putUnlessThere(name, () -> putParts(name, file));
+                return putUnlessThere(name, metadata -> putParts(name, file, metadata));
             }
             return put(name, Upload.of(file, 0, file.length()));
         }
@@ -285,8 +292,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private boolean put(String name, Upload content) throws IOException {
         return putUnlessThere(
                 name,
-                () -> sender.putObject(
+                metadata -> sender.putObject(
                         request -> newObject(request, name)
+                                .metadata(metadata)
                                 .ifNoneMatch("*")
                                 .contentMD5(content.md5())
                                 .overrideConfiguration(override -> limit(override, content.length())),
@@ -300,7 +308,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     private interface Attempt {
-        void run() throws IOException;
+        void run(Map<String, String> metadata) throws IOException;
     }
 
     /**
@@ -308,14 +316,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
      * tried again then, from its beginning.
      */
     private boolean putUnlessThere(String name, Attempt attempt) throws IOException {
+        String id = UUID.randomUUID().toString();
         for (int left = CONFLICT_ATTEMPTS - 1; ; left--) {
             try {
-                attempt.run();
+                attempt.run(Map.of(PUT_ID, id));
                 return true;
             } catch (S3Exception e) {
                 if (e.statusCode() == PRECONDITION_FAILED
                         || (e.statusCode() == CONFLICT && left == 0 && isThere(name))) {
-                    return false;
+                    return (left < CONFLICT_ATTEMPTS - 1 || wasRepeated(e)) && wasWrittenBy(name, id);
                 }
                 if (e.statusCode() != CONFLICT || left == 0) {
                     throw failed("written", name, e);
@@ -324,6 +333,25 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             } catch (SdkException e) {
                 throw failed("written", name, e);
             }
+        }
+    }
+
+    private static boolean wasRepeated(S3Exception refusal) {
+        return Objects.requireNonNullElse(refusal.numAttempts(), 1) > 1;
+    }
+
+    /** The content cannot tell, because two callers may write the same bytes, and only one may win. */
+    private boolean wasWrittenBy(String name, String id) {
+        try {
+            HeadObjectResponse head =
+                    client.headObject(request -> request.bucket(bucket).key(name));
+            return Stream.of(GoogleStorage.AMAZON_METADATA, GoogleStorage.METADATA)
+                    .anyMatch(start -> head.sdkHttpResponse()
+                            .matchingHeaders(start + PUT_ID)
+                            .contains(id));
+        } catch (SdkException e) {
+            LOG.debug("it is not known which put has written an object: key={}", name, e);
+            return false;
         }
     }
 
@@ -336,9 +364,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    private void putParts(String name, RandomAccessFile content) throws IOException {
+    private void putParts(String name, RandomAccessFile content, Map<String, String> metadata) throws IOException {
         String upload = client.createMultipartUpload(request -> request.bucket(bucket)
                         .key(name)
+                        .metadata(metadata)
                         .serverSideEncryption(encryption)
                         .ssekmsKeyId(kmsKeyId))
                 .uploadId();

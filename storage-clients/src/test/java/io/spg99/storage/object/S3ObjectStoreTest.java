@@ -175,7 +175,7 @@ class S3ObjectStoreTest extends S3Contract {
     @Test
     void givenAPutWhoseAnswerIsLost_whenItIsRepeated_thenTheObjectIsThereOnceAndWhole() throws Exception {
         proxy.answer(FaultyProxy.DONE_BUT_BUSY);
-        assertFalse(faulty.putIfAbsent("lost/a", new byte[] {1, 2}), "it cannot know that it was itself");
+        assertTrue(faulty.putIfAbsent("lost/a", new byte[] {1, 2}), "it recognises its own object");
         assertArrayEquals(new byte[] {1, 2}, read("lost/a"));
     }
 

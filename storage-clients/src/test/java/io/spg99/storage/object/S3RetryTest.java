@@ -3,6 +3,7 @@ package io.spg99.storage.object;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -87,5 +88,23 @@ class S3RetryTest {
                     probe.writeAndDelete().orElseThrow().cause());
         }
         assertEquals(4, bucket.requests().size(), "more attempts would outlast the limit of a health check");
+    }
+
+    @Test
+    void givenARepeatedPut_thenItWinsOnlyIfItHasWrittenTheObjectItself() throws IOException {
+        bucket.follow(request ->
+                request.method().equals("PUT") && request.number() % 2 == 1 ? Fault.DONE_BUT_BUSY : Fault.NONE);
+
+        assertTrue(store.putIfAbsent("a", new byte[0]));
+        assertFalse(store.putIfAbsent("a", new byte[0]), "the same content does not make it the winner");
+    }
+
+    @Test
+    void givenAnObject_whenAPutIsRefusedAtOnce_thenNoOtherRequestFollows() throws IOException {
+        bucket.store("a", new byte[1]);
+
+        assertFalse(store.putIfAbsent("a", new byte[1]));
+
+        assertEquals(1, bucket.requests().size());
     }
 }

@@ -2,12 +2,21 @@ package io.spg99.storage.object;
 
 import io.spg99.storage.object.RequestObserver.Operation;
 import io.spg99.storage.object.RequestObserver.Outcome;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import javax.net.ssl.TrustManager;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.http.AbortableInputStream;
+import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
@@ -16,11 +25,20 @@ import software.amazon.awssdk.http.SdkHttpHeaders;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 
-/** A pool of HTTP connections to a bucket. It reports each request to a {@link RequestObserver}. */
+/**
+ * A pool of HTTP connections to a bucket. It reports each request to a {@link RequestObserver}, and sends reads and small
+ * conditional puts as {@link HedgedRequest}s.
+ */
 final class BucketConnections implements SdkHttpClient {
 
     /** Callers limit their own requests. This is above their sum, so that no wake waits for another database's scan. */
     private static final int MOST_CONNECTIONS = 2048;
+
+    /** Copies of unanswered requests that may be open at once, so that a bucket that slows down is not flooded. */
+    private static final int MOST_COPIES = 64;
+
+    /** A body up to this length is kept in memory. Its transfer is too short to be mistaken for a lost request. */
+    static final int SMALL_BODY = 64 * 1024;
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
@@ -32,9 +50,11 @@ final class BucketConnections implements SdkHttpClient {
 
     private final SdkHttpClient pool;
     private final RequestObserver observer;
+    private final Map<Operation, AnswerTimes> times = new EnumMap<>(Operation.class);
+    private final Semaphore copies = new Semaphore(MOST_COPIES);
 
     /** @param silence how long to wait for the next byte of a response */
-    BucketConnections(Duration silence, Optional<Path> caFile, RequestObserver observer) {
+    BucketConnections(Duration silence, Duration leastWait, Optional<Path> caFile, RequestObserver observer) {
         Apache5HttpClient.Builder builder = Apache5HttpClient.builder();
         caFile.ifPresent(file -> builder.tlsTrustManagersProvider(() -> trust(file)));
         this.pool = builder.maxConnections(MOST_CONNECTIONS)
@@ -44,6 +64,13 @@ final class BucketConnections implements SdkHttpClient {
                 .expectContinueEnabled(false)
                 .build();
         this.observer = observer;
+        for (Operation operation : Operation.values()) {
+            times.put(operation, new AnswerTimes(leastWait));
+        }
+    }
+
+    AnswerTimes timesOf(Operation operation) {
+        return Objects.requireNonNull(times.get(operation));
     }
 
     private static TrustManager[] trust(Path file) {
@@ -56,11 +83,50 @@ final class BucketConnections implements SdkHttpClient {
 
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+        if (!mayBeCopied(request.httpRequest())) {
+            return prepare(request);
+        }
+        HttpExecuteRequest repeatable = HttpExecuteRequest.builder()
+                .request(request.httpRequest())
+                .contentStreamProvider(request.contentStreamProvider()
+                        .map(BucketConnections::inMemory)
+                        .orElse(null))
+                .build();
+        return new HedgedRequest(() -> prepare(repeatable), timesOf(operation(request.httpRequest())), copies);
+    }
+
+    /** The SDK's provider of a body serves one stream at a time. */
+    private static ContentStreamProvider inMemory(ContentStreamProvider body) {
+        try (InputStream in = body.newStream()) {
+            return ContentStreamProvider.fromByteArrayUnsafe(in.readAllBytes());
+        } catch (IOException e) {
+            throw SdkClientException.create("cannot read what is to be sent: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * The server may still execute a request after its copy was answered. A late conditional put replaces nothing, but a
+     * late delete could remove an object that the caller has written since.
+     */
+    private static boolean mayBeCopied(SdkHttpRequest request) {
+        return switch (request.method()) {
+            case GET, HEAD -> true;
+            case PUT ->
+                length(request) <= SMALL_BODY
+                        && (request.firstMatchingHeader(GoogleStorage.IF_NONE_MATCH)
+                                        .isPresent()
+                                || request.firstMatchingHeader(GoogleStorage.IF_GENERATION)
+                                        .isPresent());
+            default -> false;
+        };
+    }
+
+    private ExecutableHttpRequest prepare(HttpExecuteRequest request) {
         ExecutableHttpRequest prepared = pool.prepareRequest(request);
         return new ExecutableHttpRequest() {
             @Override
             public HttpExecuteResponse call() throws IOException {
-                return observe(request.httpRequest(), prepared);
+                return withSmallBody(request.httpRequest(), observe(request.httpRequest(), prepared));
             }
 
             @Override
@@ -68,6 +134,24 @@ final class BucketConnections implements SdkHttpClient {
                 prepared.abort();
             }
         };
+    }
+
+    /** Reads a small object, a page of a listing or an error at once, so that a stall in it counts as no answer. */
+    private static HttpExecuteResponse withSmallBody(SdkHttpRequest request, HttpExecuteResponse response)
+            throws IOException {
+        long length = length(response.httpResponse());
+        boolean isSmall = (length > 0 && length <= SMALL_BODY)
+                || operation(request) == Operation.LIST
+                || !response.httpResponse().isSuccessful();
+        if (!isSmall || response.responseBody().isEmpty()) {
+            return response;
+        }
+        try (InputStream body = response.responseBody().get()) {
+            return HttpExecuteResponse.builder()
+                    .response(response.httpResponse())
+                    .responseBody(AbortableInputStream.create(new ByteArrayInputStream(body.readAllBytes())))
+                    .build();
+        }
     }
 
     private HttpExecuteResponse observe(SdkHttpRequest request, ExecutableHttpRequest prepared) throws IOException {
@@ -94,6 +178,7 @@ final class BucketConnections implements SdkHttpClient {
         return switch (request.method()) {
             case GET ->
                 request.firstMatchingRawQueryParameter("list-type").isPresent() ? Operation.LIST : Operation.GET;
+            case HEAD -> Operation.HEAD;
             case DELETE -> Operation.DELETE;
             default -> Operation.PUT;
         };

@@ -11,11 +11,13 @@ import software.amazon.awssdk.retries.api.RetryStrategy;
  *
  * @param attempt for one attempt, beside the time for what is sent, and for a wait for the next bytes
  * @param call for a call with all its attempts, beside the time for what is sent
+ * @param leastWait a request without an answer is sent again no sooner than this; see {@link AnswerTimes}
  */
-record BucketLimits(Duration attempt, Duration call, int attempts) {
+record BucketLimits(Duration attempt, Duration call, int attempts, Duration leastWait) {
 
     /** If four of ten requests are throttled, one call in 1,500 fails. */
-    static final BucketLimits DEFAULT = new BucketLimits(Duration.ofSeconds(30), Duration.ofMinutes(2), 8);
+    static final BucketLimits DEFAULT =
+            new BucketLimits(Duration.ofSeconds(30), Duration.ofMinutes(2), 8, Duration.ofMillis(200));
 
     /** The first pause. Each further one is twice as long, and each is shortened by up to a half at random. */
     private static final Duration AFTER_FAILURE = Duration.ofMillis(10);
@@ -25,7 +27,7 @@ record BucketLimits(Duration attempt, Duration call, int attempts) {
 
     /** With few attempts, so that the server's error is reported before the time is up. */
     static BucketLimits ofProbe(Duration limit) {
-        return new BucketLimits(limit, limit, 4);
+        return new BucketLimits(limit, limit, 4, DEFAULT.leastWait());
     }
 
     /**

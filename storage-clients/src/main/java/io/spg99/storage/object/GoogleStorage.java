@@ -42,11 +42,13 @@ record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity
 
     static final String AMAZON_METADATA = "x-amz-meta-";
 
+    static final String IF_NONE_MATCH = "If-None-Match";
+    static final String IF_GENERATION = "x-goog-if-generation-match";
+
     private static final AwsV4AuthScheme AMAZON = AwsV4AuthScheme.create();
 
     private static final String ALGORITHM = "GOOG4-HMAC-SHA256";
     private static final String MAC = "HmacSHA256";
-    private static final String IF_NONE_MATCH = "If-None-Match";
 
     /** The signature covers the body through its {@code Content-MD5}. */
     private static final String PAYLOAD = "UNSIGNED-PAYLOAD";
@@ -106,7 +108,7 @@ record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity
                         : put.host() + ":" + put.port());
         headers.put("x-goog-content-sha256", PAYLOAD);
         headers.put("x-goog-date", time);
-        headers.put("x-goog-if-generation-match", "0");
+        headers.put(IF_GENERATION, "0");
         SdkHttpRequest.Builder signed = put.toBuilder().removeHeader(IF_NONE_MATCH);
         put.forEachHeader((name, values) -> {
             if (name.startsWith(AMAZON_METADATA)) {

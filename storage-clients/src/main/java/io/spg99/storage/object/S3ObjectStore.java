@@ -141,9 +141,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .orElseGet(() -> DefaultCredentialsProvider.builder()
                         .profileFile(ProfileFileSupplier.defaultSupplier())
                         .build());
-        BucketConnections asking = new BucketConnections(limits.attempt(), settings.caFile(), observer);
-        BucketConnections sending =
-                new BucketConnections(limits.attempt().plusSeconds(PART / SLOWEST), settings.caFile(), observer);
+        BucketConnections asking =
+                new BucketConnections(limits.attempt(), limits.leastWait(), settings.caFile(), observer);
+        BucketConnections sending = new BucketConnections(
+                limits.attempt().plusSeconds(PART / SLOWEST), limits.leastWait(), settings.caFile(), observer);
         this.pools = List.of(asking, sending);
         this.client = client(settings, credentials, asking);
         this.sender = client(settings, credentials, sending);
@@ -337,7 +338,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     private static boolean wasRepeated(S3Exception refusal) {
-        return Objects.requireNonNullElse(refusal.numAttempts(), 1) > 1;
+        return Objects.requireNonNullElse(refusal.numAttempts(), 1) > 1
+                || HedgedRequest.wasRepeated(refusal.awsErrorDetails().sdkHttpResponse());
     }
 
     /** The content cannot tell, because two callers may write the same bytes, and only one may win. */

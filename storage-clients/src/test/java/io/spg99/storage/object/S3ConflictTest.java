@@ -47,12 +47,15 @@ class S3ConflictTest {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", this::answer);
         server.start();
-        store = new S3ObjectStore(new S3Settings(
-                Optional.of(URI.create("http://127.0.0.1:" + server.getAddress().getPort())),
-                "us-east-1",
-                "spg99",
-                "",
-                Optional.of(new S3Settings.Credentials("key", "secret"))));
+        store = new S3ObjectStore(
+                new S3Settings(
+                        Optional.of(URI.create(
+                                "http://127.0.0.1:" + server.getAddress().getPort())),
+                        "us-east-1",
+                        "spg99",
+                        "",
+                        Optional.of(new S3Settings.Credentials("key", "secret"))),
+                ScriptedBucket.patient());
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.spg99.storage.object;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -73,7 +74,7 @@ class S3ObjectStoreTest extends S3Contract {
                 });
         store.client().createBucket(request -> request.bucket("spg99"));
         proxy = new FaultyProxy(port);
-        faulty = new S3ObjectStore(settings(proxy.port()));
+        faulty = new S3ObjectStore(settings(proxy.port()), ScriptedBucket.patient());
     }
 
     private static S3Settings settings(int port) {
@@ -159,7 +160,7 @@ class S3ObjectStoreTest extends S3Contract {
         store.putIfAbsent("stalled/a", new byte[] {1, 2});
         // Limits that a test can wait for.
         try (S3ObjectStore hurried = new S3ObjectStore(
-                settings(proxy.port()), new BucketLimits(Duration.ofMillis(700), Duration.ofSeconds(2), 5))) {
+                settings(proxy.port()), new BucketLimits(Duration.ofMillis(700), Duration.ofSeconds(2), 5, HANG))) {
             proxy.answer(FaultyProxy.STALL);
             assertArrayEquals(new byte[] {2}, hurried.read("stalled/a", 1, 1));
             assertEquals(2, proxy.asked());

@@ -69,7 +69,9 @@ class S3ParallelTest {
                         "spg99",
                         "ours",
                         Optional.of(new S3Settings.Credentials("key", "secret"))),
-                (operation, outcome, bytes, latency) -> observed.add(operation + " " + outcome + " " + bytes));
+                false,
+                (operation, outcome, bytes, latency) -> observed.add(operation + " " + outcome + " " + bytes),
+                ScriptedBucket.patient());
     }
 
     @AfterEach

@@ -104,7 +104,7 @@ class S3RequestTest {
                         "spg99",
                         "",
                         Optional.of(new S3Settings.Credentials("key", "secret", Optional.of("for an hour")))),
-                new BucketLimits(attemptLimit, attemptLimit.multipliedBy(2), 5));
+                new BucketLimits(attemptLimit, attemptLimit.multipliedBy(2), 5, HANG));
     }
 
     @Test
@@ -145,7 +145,7 @@ class S3RequestTest {
         Path small = Files.write(directory.resolve("small"), new byte[1]);
         Path large = Files.write(directory.resolve("large"), new byte[S3ObjectStore.PART + 1]);
 
-        try (S3ObjectStore store = new S3ObjectStore(settings)) {
+        try (S3ObjectStore store = new S3ObjectStore(settings, ScriptedBucket.patient())) {
             store.putIfAbsent("bytes", new byte[1]);
             store.putIfAbsent("file", small);
             store.replace("replaced", small);

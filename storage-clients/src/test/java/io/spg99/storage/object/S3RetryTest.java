@@ -87,7 +87,13 @@ class S3RetryTest {
                     "the server answers a request to write objects with status 503 SlowDown",
                     probe.writeAndDelete().orElseThrow().cause());
         }
-        assertEquals(4, bucket.requests().size(), "more attempts would outlast the limit of a health check");
+        assertEquals(
+                4,
+                bucket.requests().stream()
+                        .map(request -> request.headers().getFirst("amz-sdk-request"))
+                        .distinct()
+                        .count(),
+                "more attempts would outlast the limit of a health check");
     }
 
     @Test

@@ -88,7 +88,7 @@ final class ScriptedBucket implements AutoCloseable {
 
     /** Limits that a busy machine does not reach, for tests that count requests. */
     static BucketLimits patient() {
-        return new BucketLimits(HANG, HANG, BucketLimits.DEFAULT.attempts());
+        return new BucketLimits(HANG, HANG, BucketLimits.DEFAULT.attempts(), HANG);
     }
 
     S3Settings settings(Optional<S3Settings.Credentials> credentials) {

@@ -1,0 +1,130 @@
+package io.spg99.storage.object;
+
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.storage.object.ScriptedBucket.Fault;
+import io.spg99.storage.thread.Parallel;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Requests that get no answer, or a part of one. Only an early repetition ends them before the limit of their call. */
+class S3SilenceTest {
+
+    private static final BucketLimits EAGER = new BucketLimits(HANG, HANG, 8, Duration.ofMillis(20));
+
+    private ScriptedBucket bucket;
+    private S3ObjectStore store;
+
+    @BeforeEach
+    void start() throws IOException {
+        bucket = new ScriptedBucket();
+        store = bucket.open(EAGER);
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+        bucket.close();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NO_ANSWER", "STALL_IN_BODY"})
+    void givenReadsThatHangTwice_thenEachKindIsRepeated(Fault fault) throws IOException {
+        bucket.store("a", new byte[] {1, 2, 3});
+
+        hangTwice(fault);
+        assertArrayEquals(new byte[] {2, 3}, store.read("a", 1, 2));
+        hangTwice(fault);
+        try (InputStream in = store.open("a")) {
+            assertArrayEquals(new byte[] {1, 2, 3}, in.readAllBytes());
+        }
+        hangTwice(fault);
+        assertTrue(store.exists("a"));
+        assertFalse(store.exists("b"));
+        assertEquals(List.of("a"), store.list(""));
+        assertEquals(Optional.empty(), store.encryptionOf("a"));
+    }
+
+    private void hangTwice(Fault fault) {
+        bucket.follow(request -> request.number() <= 2 ? fault : Fault.NONE);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NO_ANSWER", "DONE_WITHOUT_ANSWER"})
+    void givenSmallPutsOfOneNameThatHang_thenTheyAreRepeated_andOneWins(Fault fault) throws IOException {
+        hangTwice(fault);
+
+        List<Boolean> won = Parallel.map(List.of(1, 2), 2, writer -> store.putIfAbsent("a", new byte[] {7}));
+
+        assertEquals(1, Collections.frequency(won, true), won::toString);
+        assertArrayEquals(new byte[] {7}, store.read("a", 0, 1));
+    }
+
+    @Test
+    void givenASlowRead_whenItsCopiesAreThrottled_thenItsOwnAnswerCounts() throws IOException {
+        bucket.store("a", new byte[] {1});
+        CountDownLatch copies = new CountDownLatch(2);
+        bucket.follow(request -> {
+            if (request.number() == 1) {
+                copies.await(HANG_SECONDS, TimeUnit.SECONDS);
+                return Fault.NONE;
+            }
+            copies.countDown();
+            return Fault.SLOW_DOWN;
+        });
+
+        assertArrayEquals(new byte[] {1}, store.read("a", 0, 1));
+    }
+
+    @Test
+    void givenABucketThatIsAlwaysSlow_thenOnlyItsFirstRequestIsCopied() throws IOException {
+        bucket.store("a", new byte[] {1});
+        ScriptedBucket.Script slow = request -> {
+            TimeUnit.MILLISECONDS.sleep(300);
+            return Fault.NONE;
+        };
+        bucket.follow(slow);
+        store.exists("a");
+        bucket.follow(slow);
+
+        for (int i = 0; i < 4; i++) {
+            assertTrue(store.exists("a"));
+        }
+
+        // A fixed wait would make three times as many. A pause of this machine can add a copy.
+        assertTrue(bucket.requests().size() < 8, bucket.requests()::toString);
+    }
+
+    @Test
+    void givenSlowWritesThatMustNotArriveLate_thenTheyAreNotCopied(@TempDir Path directory) throws IOException {
+        bucket.follow(request -> {
+            TimeUnit.MILLISECONDS.sleep(300);
+            return Fault.NONE;
+        });
+
+        store.delete("a");
+        store.replace("b", Files.write(directory.resolve("b"), new byte[1]));
+        store.putIfAbsent("large", new byte[BucketConnections.SMALL_BODY + 1]);
+
+        assertEquals(3, bucket.requests().size());
+    }
+}

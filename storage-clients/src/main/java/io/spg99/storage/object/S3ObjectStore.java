@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +28,12 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -105,6 +106,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private final S3Client sender;
 
     private final List<BucketConnections> pools;
+    private final AnswerTimes readTimes;
     private final boolean google;
     private final String bucket;
     private final String prefix;
@@ -145,6 +147,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 new BucketConnections(limits.attempt(), limits.leastWait(), settings.caFile(), observer);
         BucketConnections sending = new BucketConnections(
                 limits.attempt().plusSeconds(PART / SLOWEST), limits.leastWait(), settings.caFile(), observer);
+        this.readTimes = asking.timesOf(RequestObserver.Operation.GET);
         this.pools = List.of(asking, sending);
         this.client = client(settings, credentials, asking);
         this.sender = client(settings, credentials, sending);
@@ -430,8 +433,14 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     @Override
     public InputStream open(String key) throws IOException {
         String name = name(key);
+        return new ResumingDownload(get(name, null, null), (range, tag) -> get(name, range, tag), readTimes);
+    }
+
+    private ResponseInputStream<GetObjectResponse> get(String name, @Nullable String range, @Nullable String tag)
+            throws IOException {
         try {
-            return client.getObject(request -> request.bucket(bucket).key(name));
+            return client.getObject(
+                    request -> request.bucket(bucket).key(name).range(range).ifMatch(tag));
         } catch (SdkException e) {
             throw failed("read", name, e);
         }
@@ -458,10 +467,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             return new byte[0];
         }
         String range = "bytes=" + part.offset() + "-" + (part.end() - 1);
+        AtomicInteger attempts = new AtomicInteger();
         try {
             return client.getObject(
                     request -> request.bucket(bucket).key(name).range(range),
-                    (response, body) -> receive(part.offset(), part.length(), response, body));
+                    (response, body) -> receive(
+                            part.offset(),
+                            part.length(),
+                            response,
+                            new WatchedBody(body, readTimes, attempts.incrementAndGet())));
         } catch (SdkException e) {
             if (e instanceof S3Exception refused && refused.statusCode() == RANGE_NOT_SATISFIABLE) {
                 return new byte[0];
@@ -470,8 +484,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    /** Reads the body straight into its array. The SDK repeats the request if the body breaks off. */
-    private static byte[] receive(long offset, int length, GetObjectResponse response, AbortableInputStream body) {
+    /** Reads the body straight into its array. The SDK repeats the request if the body stalls or breaks off. */
+    private static byte[] receive(long offset, int length, GetObjectResponse response, WatchedBody body) {
         Long declared = response.contentLength();
         boolean fromStart = response.contentRange() == null;
         if ((fromStart && offset > 0) || (declared != null && declared > length)) {
@@ -506,7 +520,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         try {
             client.getObject(
                     request -> request.bucket(bucket).key(name).range(FIRST_BYTE),
-                    (response, body) -> receive(0, 1, response, body));
+                    (response, body) -> receive(0, 1, response, new WatchedBody(body, readTimes, 1)));
             return true;
         } catch (NoSuchKeyException e) {
             return false;

@@ -5,10 +5,14 @@ import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.object.ScriptedBucket.Fault;
+import io.spg99.storage.object.ScriptedBucket.Request;
 import io.spg99.storage.thread.Parallel;
+import io.spg99.testing.rules.Seed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -25,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Requests that get no answer, or a part of one. Only an early repetition ends them before the limit of their call. */
 class S3SilenceTest {
@@ -126,5 +131,58 @@ class S3SilenceTest {
         store.putIfAbsent("large", new byte[BucketConnections.SMALL_BODY + 1]);
 
         assertEquals(3, bucket.requests().size());
+    }
+
+    private byte[] storeLargeObject() {
+        byte[] content = new byte[8 * BucketConnections.SMALL_BODY];
+        Seed.random().nextBytes(content);
+        bucket.store("a", content);
+        return content;
+    }
+
+    @Test
+    void givenALargeRangeThatStalls_thenItIsRequestedAgain() throws IOException {
+        byte[] content = storeLargeObject();
+        hangTwice(Fault.STALL_IN_BODY);
+
+        assertArrayEquals(content, store.read("a", 0, content.length));
+    }
+
+    @Test
+    void givenALargeObjectThatStalls_thenOnlyTheRestIsRequested() throws IOException {
+        byte[] content = storeLargeObject();
+        bucket.follow(request -> isFrom(request, content.length * 3 / 4) ? Fault.NONE : Fault.STALL_IN_BODY);
+
+        try (InputStream in = store.open("a")) {
+            assertArrayEquals(content, in.readAllBytes());
+        }
+    }
+
+    private static boolean isFrom(Request request, int least) {
+        String range = request.headers().getFirst("Range");
+        return range != null && Integer.parseInt(range.replaceAll("\\D", "")) >= least;
+    }
+
+    @Test
+    void givenALargeObjectThatStalls_whenItIsReplacedMeanwhile_thenTheTwoAreNotJoined() throws IOException {
+        byte[] content = storeLargeObject();
+        bucket.follow(request -> isFrom(request, 0) ? Fault.NONE : Fault.STALL_IN_BODY);
+
+        try (InputStream in = store.open("a")) {
+            bucket.store("a", new byte[content.length]);
+
+            IOException e = assertThrows(IOException.class, in::readAllBytes);
+            assertEquals(412, assertInstanceOf(S3Exception.class, e.getCause()).statusCode());
+        }
+    }
+
+    @Test
+    void givenALargeObjectThatStalls_whenOnlyItsStartIsRead_thenClosingSucceeds() throws IOException {
+        byte[] content = storeLargeObject();
+        bucket.follow(request -> Fault.STALL_IN_BODY);
+
+        try (InputStream in = store.open("a")) {
+            assertEquals(content[0], (byte) in.read());
+        }
     }
 }

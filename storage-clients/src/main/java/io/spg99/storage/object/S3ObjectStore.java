@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +82,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /** Attempts of a put that meets another one's. */
     private static final int CONFLICT_ATTEMPTS = 5;
 
-    /** For the probe at the start, which nothing depends on if nobody answers. */
+    /** For each call of a {@link ConditionalWriteCheck}, which is repeated later if nobody answers. */
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(10);
 
     /** Before the second attempt of a put that met another one's; twice as long before each further one. */
@@ -107,6 +108,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     private final List<BucketConnections> pools;
     private final AnswerTimes readTimes;
+    private final ConditionalWriteCheck conditions;
     private final boolean google;
     private final String bucket;
     private final String prefix;
@@ -148,6 +150,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         BucketConnections sending = new BucketConnections(
                 limits.attempt().plusSeconds(PART / SLOWEST), limits.leastWait(), settings.caFile(), observer);
         this.readTimes = asking.timesOf(RequestObserver.Operation.GET);
+        this.conditions = new ConditionalWriteCheck(new CheckRequests(), bucket, encryption != null);
         this.pools = List.of(asking, sending);
         this.client = client(settings, credentials, asking);
         this.sender = client(settings, credentials, sending);
@@ -187,48 +190,39 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /**
      * Puts a small object twice. A server that takes it the second time would let one writer replace another's objects.
      *
-     * @throws IOException if it does. That nobody answers, or what else may pass, is only logged
+     * @throws IOException if it does. If the server does not answer, the next put checks it, and fails for the same reason
      */
     public void requireConditionalWrites() throws IOException {
-        String name = name("probe/" + UUID.randomUUID());
-        boolean honoured;
-        try {
-            probe(name);
-            honoured = !probe(name);
-            client.deleteObject(request -> request.bucket(bucket).key(name));
-        } catch (SdkException e) {
-            // A server without keys answers a request for encryption with the same status.
-            if (!(e instanceof S3Exception refused) || refused.statusCode() != NOT_IMPLEMENTED || encryption != null) {
-                LOG.warn(
-                        "object storage cannot be written to now, so it is not known whether it honours If-None-Match: bucket={} reason={}",
-                        bucket,
-                        e.getMessage());
-                return;
-            }
-            honoured = false;
-        }
-        if (!honoured) {
-            throw new IOException("object storage replaces an object although it is told not to (If-None-Match: *): two"
-                    + " writers could destroy each other's data there. Use a server that honours it: bucket=" + bucket);
-        }
+        conditions.require();
     }
 
-    /** @return false if the object is there */
-    private boolean probe(String name) throws IOException {
-        Upload empty = Upload.of(new byte[0]);
-        try {
-            client.putObject(
-                    request -> newObject(request, name)
-                            .ifNoneMatch("*")
-                            .contentMD5(empty.md5())
-                            .overrideConfiguration(override -> override.apiCallTimeout(PROBE_LIMIT)),
-                    empty.body());
-            return true;
-        } catch (S3Exception e) {
-            if (e.statusCode() == PRECONDITION_FAILED || e.statusCode() == CONFLICT) {
-                return false;
+    private final class CheckRequests implements ConditionalWriteCheck.Requests {
+        @Override
+        public boolean put(String key) throws IOException {
+            return S3ObjectStore.this.put(name(key), Upload.of(new byte[0]), this::hurry);
+        }
+
+        @Override
+        public boolean putInParts(String key) throws IOException {
+            String name = name(key);
+            return putUnlessThere(
+                    name,
+                    metadata -> putParts(
+                            name, metadata, upload -> List.of(putPart(name, upload, 1, Upload.of(new byte[1])))));
+        }
+
+        @Override
+        public void delete(String key) throws IOException {
+            try {
+                client.deleteObject(
+                        request -> request.bucket(bucket).key(name(key)).overrideConfiguration(this::hurry));
+            } catch (SdkException e) {
+                throw failed("deleted", name(key), e);
             }
-            throw e;
+        }
+
+        private void hurry(AwsRequestOverrideConfiguration.Builder override) {
+            override.apiCallTimeout(PROBE_LIMIT);
         }
     }
 
@@ -258,6 +252,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     @Override
     public boolean putIfAbsent(String key, Path content) throws IOException {
+        return conditions.guard(() -> putFile(key, content));
+    }
+
+    private boolean putFile(String key, Path content) throws IOException {
         String name = name(key);
         try (RandomAccessFile file = new RandomAccessFile(content.toFile(), "r")) {
             boolean large = file.length() > PART;
@@ -265,8 +263,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 return false;
             }
             // Google's multipart uploads take no precondition, so they would replace another writer's object.
-            if (large && !google) {
-                return putUnlessThere(name, metadata -> putParts(name, file, metadata));
+            if (large && !google && conditions.allowsParts()) {
+                return putUnlessThere(
+                        name, metadata -> putParts(name, metadata, upload -> putParts(name, upload, file)));
             }
             return put(name, Upload.of(file, 0, file.length()));
         }
@@ -274,7 +273,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     @Override
     public boolean putIfAbsent(String key, byte[] content) throws IOException {
-        return put(name(key), Upload.of(content));
+        return conditions.guard(() -> put(name(key), Upload.of(content)));
     }
 
     /** One request can store 5 GB, and a layer has 256 MB at most. */
@@ -294,6 +293,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     private boolean put(String name, Upload content) throws IOException {
+        return put(name, content, override -> limit(override, content.length()));
+    }
+
+    private boolean put(String name, Upload content, Consumer<AwsRequestOverrideConfiguration.Builder> timeLimits)
+            throws IOException {
         return putUnlessThere(
                 name,
                 metadata -> sender.putObject(
@@ -301,7 +305,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                                 .metadata(metadata)
                                 .ifNoneMatch("*")
                                 .contentMD5(content.md5())
-                                .overrideConfiguration(override -> limit(override, content.length())),
+                                .overrideConfiguration(timeLimits),
                         content.body()));
     }
 
@@ -369,7 +373,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    private void putParts(String name, RandomAccessFile content, Map<String, String> metadata) throws IOException {
+    /** @param sending gets the ID of the upload, and sends its parts */
+    private void putParts(String name, Map<String, String> metadata, Parallel.Call<String, List<CompletedPart>> sending)
+            throws IOException {
         String upload = client.createMultipartUpload(request -> request.bucket(bucket)
                         .key(name)
                         .metadata(metadata)
@@ -377,7 +383,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                         .ssekmsKeyId(kmsKeyId))
                 .uploadId();
         try {
-            List<CompletedPart> parts = putParts(name, upload, content);
+            List<CompletedPart> parts = sending.apply(upload);
             // The server puts the parts together before it answers.
             sender.completeMultipartUpload(request -> request.bucket(bucket)
                     .key(name)
@@ -399,18 +405,21 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .toList();
         return Parallel.map(numbers, PARALLEL_PARTS, number -> {
             long offset = (number - 1) * size;
-            Upload part = Upload.of(file, offset, Math.min(size, length - offset));
-            String tag = sender.uploadPart(
-                            request -> request.bucket(bucket)
-                                    .key(name)
-                                    .uploadId(upload)
-                                    .partNumber(number)
-                                    .contentMD5(part.md5())
-                                    .overrideConfiguration(override -> limit(override, part.length())),
-                            part.body())
-                    .eTag();
-            return CompletedPart.builder().partNumber(number).eTag(tag).build();
+            return putPart(name, upload, number, Upload.of(file, offset, Math.min(size, length - offset)));
         });
+    }
+
+    private CompletedPart putPart(String name, String upload, int number, Upload part) {
+        String tag = sender.uploadPart(
+                        request -> request.bucket(bucket)
+                                .key(name)
+                                .uploadId(upload)
+                                .partNumber(number)
+                                .contentMD5(part.md5())
+                                .overrideConfiguration(override -> limit(override, part.length())),
+                        part.body())
+                .eTag();
+        return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
 
     /** Whole megabytes. */

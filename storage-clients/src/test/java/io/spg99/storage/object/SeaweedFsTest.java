@@ -147,4 +147,18 @@ class SeaweedFsTest extends S3Contract {
         assertEquals(keys.subList(5, keys.size()), store.listAfter("pages/", keys.get(4)));
         assertEquals(names, store.listDirectories("pages/"));
     }
+
+    @Test
+    void givenACheckedServer_whenALargeFileIsPut_thenItGoesInParts() throws IOException {
+        store.requireConditionalWrites();
+
+        assertTrue(store.putIfAbsent(
+                "checked/large", Files.write(files.resolve("large"), new byte[S3ObjectStore.PART + 1])));
+
+        String tag = store.client()
+                .headObject(request -> request.bucket(SeaweedFs.BUCKET).key("a/platform/checked/large"))
+                .eTag();
+        assertTrue(tag.endsWith("-2\""), "the ETag of a multipart upload counts its parts: " + tag);
+        assertEquals(List.of(), store.list("probe/"));
+    }
 }

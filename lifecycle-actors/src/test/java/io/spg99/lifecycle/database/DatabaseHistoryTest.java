@@ -448,6 +448,21 @@ class DatabaseHistoryTest {
     }
 
     @Test
+    void givenAnUploadThatDoesNotEnd_whenNowIsLocated_thenObjectStorageIsBlamed() {
+        World world = running();
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
+        assertEquals(END, histories.nextArchive().request());
+
+        world.timePasses(Duration.ofSeconds(9));
+
+        assertEquals(
+                "the database's latest commits are not in object storage yet: their upload has not ended, so object"
+                        + " storage is probably slow or throttles requests. Try again, or choose an earlier moment",
+                answers.expectMessageClass(HistoryReply.Unavailable.class).message());
+    }
+
+    @Test
     void givenACallerThatWaitsForTheArchive_whenTheActorStops_thenItIsToldToTryAgain() {
         World world = running();
         world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));

@@ -133,8 +133,13 @@ public final class Archiving {
         return boot.promisesAhead().isPresent() && lastFailure.isEmpty();
     }
 
-    Optional<String> lastFailure() {
-        return lastFailure;
+    /**
+     * Returns what keeps the archive behind, unless no upload has begun. An upload begins only after the Safekeepers
+     * have answered, and fails within seconds if the Pageserver does not answer.
+     */
+    Optional<String> whyBehind() {
+        return lastFailure.or(() -> running.map(
+                upload -> "their upload has not ended, so object storage is probably slow or throttles requests"));
     }
 
     public void onAdvanced(Existing database, QuorumEvent.Advanced advanced) {

@@ -160,7 +160,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
 
     private HistoryReply notArchived() {
         return new HistoryReply.Unavailable("the database's latest commits are not in object storage yet: "
-                + archiving.lastFailure().orElse("the Safekeepers or the Pageserver are slow or cannot be reached")
+                + archiving.whyBehind().orElse("the Safekeepers or the Pageserver are slow or cannot be reached")
                 + ". Try again, or choose an earlier moment");
     }
 

@@ -580,7 +580,7 @@ public final class Restoration {
                     ? sealMove(database)
                     : Step.act(() -> actor.timers().start(Timer.RESTORE_DEADLINE, LOST_GROUP_WAIT));
         }
-        String cause = archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer");
+        String cause = archiving.whyBehind().orElse("the writer did not end, or the Safekeepers did not answer");
         return fail(
                 database, "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause);
     }

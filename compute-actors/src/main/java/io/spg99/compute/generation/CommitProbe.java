@@ -35,10 +35,29 @@ final class CommitProbe {
     private static final int SEGMENT_HEADER = 40;
 
     /** The server writes the file, so a frozen disk holds no thread of this process. Copies leave that directory out. */
-    private static final String WRITE_FILE = """
-            DO $$ BEGIN
-              EXECUTE format('COPY (SELECT 1) TO %L', current_setting('data_directory') || '/pg_stat_tmp/spg99_probe');
-            END $$""";
+    private static final String COPY_COMMAND =
+            "SELECT format('COPY (SELECT 1) TO %L', current_setting('data_directory') || '/pg_stat_tmp/spg99_probe')";
+
+    private static final String INSERT_POSITION = "SELECT pg_current_wal_insert_lsn()";
+    private static final String IS_FLUSHED = "SELECT pg_current_wal_flush_lsn() >= '%s'";
+
+    /** Logical decoding skips the message, because it belongs to the agent's database. */
+    private static final String FLUSH = "SELECT pg_logical_emit_message(false, 'spg99', '', true)";
+
+    private static final String IS_CONFIRMED = "SELECT count(*) >= " + SafekeeperId.QUORUM
+            + " FROM pg_stat_get_wal_senders() WHERE sync_priority > 0 AND flush_lsn >= '%s'";
+
+    /**
+     * Fills the session's cache with all that the later statements need from the catalogs. Those blocks may have to come
+     * from a bucket that is away, and only the first stage may wait for that.
+     */
+    private static final String READ_CATALOGS = String.join(
+            ";",
+            "SELECT 1",
+            INSERT_POSITION,
+            IS_FLUSHED.formatted(Lsn.ZERO),
+            FLUSH + " WHERE false",
+            IS_CONFIRMED.formatted(Lsn.ZERO));
 
     private final Path socket;
     private final long segmentSize;
@@ -59,15 +78,14 @@ final class CommitProbe {
     void run() throws InterruptedException {
         try (Connection connection = AgentSession.open(socket, LIMIT);
                 Statement statement = connection.createStatement()) {
+            statement.execute(READ_CATALOGS);
+            String copy = value(statement, COPY_COMMAND);
             stage = Stage.DISK;
-            writeFile(statement);
+            writeFile(statement, copy);
             stage = Stage.FLUSH;
             Lsn end = flush(statement);
             stage = Stage.SAFEKEEPERS;
-            String confirmed =
-                    "SELECT count(*) >= %d FROM pg_stat_get_wal_senders() WHERE sync_priority > 0 AND flush_lsn >= '%s'"
-                            .formatted(SafekeeperId.QUORUM, end);
-            if (becomesTrue(statement, confirmed, LIMIT)) {
+            if (becomesTrue(statement, IS_CONFIRMED.formatted(end), LIMIT)) {
                 stage = Stage.PASSED;
             }
         } catch (SQLException e) {
@@ -79,9 +97,9 @@ final class CommitProbe {
     }
 
     /** A commit may hang on the disk before it has made any WAL. A full disk answers, and the probe goes on. */
-    private static void writeFile(Statement statement) throws SQLException {
+    private static void writeFile(Statement statement, String copy) throws SQLException {
         try {
-            statement.execute(WRITE_FILE);
+            statement.execute(copy);
         } catch (SQLException e) {
             if (statement.getConnection().isClosed()) {
                 throw e;
@@ -91,10 +109,9 @@ final class CommitProbe {
 
     /** Returns the end of the WAL, once the server has flushed it. */
     private Lsn flush(Statement statement) throws SQLException, InterruptedException {
-        Lsn end = endOfRecords(Lsn.parse(value(statement, "SELECT pg_current_wal_insert_lsn()")), segmentSize);
-        if (!becomesTrue(statement, "SELECT pg_current_wal_flush_lsn() >= '%s'".formatted(end), BACKGROUND_FLUSH)) {
-            // Logical decoding skips the message, because it belongs to the agent's database.
-            statement.execute("SELECT pg_logical_emit_message(false, 'spg99', '', true)");
+        Lsn end = endOfRecords(Lsn.parse(value(statement, INSERT_POSITION)), segmentSize);
+        if (!becomesTrue(statement, IS_FLUSHED.formatted(end), BACKGROUND_FLUSH)) {
+            statement.execute(FLUSH);
         }
         return end;
     }

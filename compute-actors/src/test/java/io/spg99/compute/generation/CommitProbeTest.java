@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent.Probed;
@@ -125,6 +126,25 @@ class CommitProbeTest {
         awaitStage(Stage.DISK);
         assertEquals("1\n", Files.readString(file));
         Files.delete(file);
+        awaitStage(Stage.PASSED);
+    }
+
+    /** A catalog's block may have to come from a bucket that is away, and only a login is excused for that. */
+    @Test
+    void afterItsLogin_theProbeReadsNoCatalog() throws Exception {
+        Path file = pgdata().resolve("pg_stat_tmp/spg99_probe");
+        Programs.run(List.of("mkfifo", "-m", "666", file.toString()), Map.of(), "", HANG);
+        awaitStage(Stage.DISK);
+        signal("STOP", value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'"));
+        String catalogs = value("SELECT string_agg(relname, ',') FROM pg_class"
+                + " WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind = 'r' AND NOT relisshared");
+        agent.setAutoCommit(false);
+        try (Statement statement = agent.createStatement()) {
+            statement.execute("LOCK " + catalogs);
+        }
+
+        assertEquals("1\n", assertTimeoutPreemptively(HANG, () -> Files.readString(file)));
+
         awaitStage(Stage.PASSED);
     }
 

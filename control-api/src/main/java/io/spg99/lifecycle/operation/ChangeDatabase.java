@@ -96,6 +96,7 @@ final class ChangeDatabase {
                 .describe(id)
                 .thenCompose(services::applied)
                 .thenApply(Applied::view)
+                .thenApply(this::requireMayWake)
                 .thenCompose(view -> databases.restart(
                         id, view.state().equals(Lifecycle.BOOTING.word()) ? view.generation() - 1 : view.generation()))
                 .thenCompose(services::applied);
@@ -244,17 +245,22 @@ final class ChangeDatabase {
 
     /** Starting a database that is awake changes nothing, so the plan always allows it. */
     CompletionStage<DatabaseReply> start(String databaseId) {
-        Optional<String> exhausted = catalog.usage().exhausted();
-        if (exhausted.isEmpty()) {
+        if (catalog.usage().exhausted().isEmpty()) {
             return databases.start(databaseId);
         }
         return databases.describe(databaseId).thenCompose(reply -> {
-            if (reply instanceof DatabaseReply.Described described
-                    && described.view().targetScale() == 0) {
-                throw Refused.limitExceeded(exhausted.get());
+            if (reply instanceof DatabaseReply.Described described) {
+                requireMayWake(described.view());
             }
             return databases.start(databaseId);
         });
+    }
+
+    private DatabaseView requireMayWake(DatabaseView view) {
+        catalog.usage().exhausted().filter(any -> view.targetScale() == 0).ifPresent(reason -> {
+            throw Refused.limitExceeded(reason);
+        });
+        return view;
     }
 
     private CompletionStage<?> setFlags(Found found, Change.Flags flags) {

@@ -134,6 +134,9 @@ class UsageTest {
         SERVICES.catalog().metrics().tidy().toCompletableFuture().join();
         TestApi.Answer start = API.post("/v2/tenants/trial/dbs/shop/start", "");
         assertEquals("LimitExceeded", start.text("error"));
+        assertEquals(
+                "LimitExceeded",
+                API.post("/v2/tenants/trial/dbs/shop/restart", "").text("error"));
         choose("standard_payg");
         assertEquals(202, API.post("/v2/tenants/trial/dbs/shop/start", "").status());
         assertEquals(400, API.post("/v2/account/plan", "{\"plan\":\"gold\"}").status());

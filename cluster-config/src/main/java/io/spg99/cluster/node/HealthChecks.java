@@ -18,6 +18,7 @@ import io.spg99.cluster.health.SelfCheck;
 import io.spg99.cluster.health.StorageProbes;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.lifecycle.database.DatabaseProblems;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -61,6 +63,8 @@ final class HealthChecks {
     private volatile ProblemHistory own = ProblemHistory.EMPTY;
 
     private volatile Optional<String> unfit = Optional.empty();
+    private volatile List<Fault> lastFaults = List.of();
+    private volatile boolean hangs;
 
     /** The Safekeepers that are far behind a database of this node. */
     private volatile Set<String> behind = Set.of();
@@ -91,14 +95,16 @@ final class HealthChecks {
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
-        check.start(result -> {
-            reporter.tell(new HealthReporter.Examined(result.report()));
-            behind = result.report().lag().safekeeperBytes().entrySet().stream()
-                    .filter(lag -> lag.getValue() > limits.safekeeperLagBytes())
-                    .map(Map.Entry::getKey)
-                    .collect(toSet());
-            onExamined(result);
-        });
+        check.start(
+                result -> {
+                    reporter.tell(new HealthReporter.Examined(result.report()));
+                    behind = result.report().lag().safekeeperBytes().entrySet().stream()
+                            .filter(lag -> lag.getValue() > limits.safekeeperLagBytes())
+                            .map(Map.Entry::getKey)
+                            .collect(toSet());
+                    onExamined(result);
+                },
+                this::onHanging);
         node.system().getWhenTerminated().whenComplete((done, failure) -> check.close());
     }
 
@@ -112,18 +118,49 @@ final class HealthChecks {
     }
 
     private void onExamined(SelfCheck.Result result) {
-        if (cluster.isEmpty()) {
-            ProblemHistory next = own.next(result.report().allFaults(), ClusterClock.now());
-            next.logChanges(own, LOG);
+        hangs = false;
+        lastFaults = result.report().allFaults();
+        update(lastFaults, result.unfit());
+    }
+
+    private void onHanging(Fault fault) {
+        hangs = true;
+        update(Stream.concat(lastFaults.stream(), Stream.of(fault)).toList(), Optional.of("its health check hangs"));
+    }
+
+    /** It logs last and without the lock, because the log may be on the disk that hangs. */
+    private void update(List<Fault> faults, Optional<String> whyUnfit) {
+        ProblemHistory before;
+        ProblemHistory next;
+        boolean fitnessChanged;
+        synchronized (this) {
+            before = own;
+            next = cluster.isEmpty() ? before.next(faults, ClusterClock.now()) : before;
             own = next;
+            fitnessChanged = settings.has(Role.COMPUTE) && !whyUnfit.equals(unfit);
+            if (fitnessChanged) {
+                unfit = whyUnfit;
+                drain.set(Drain.Reason.UNFIT, whyUnfit.isPresent());
+            }
         }
-        if (settings.has(Role.COMPUTE) && !result.unfit().equals(unfit)) {
-            unfit = result.unfit();
-            unfit.ifPresentOrElse(
+        next.logChanges(before, LOG);
+        if (fitnessChanged) {
+            whyUnfit.ifPresentOrElse(
                     why -> LOG.warn("this node takes no new databases, because {}", why),
                     () -> LOG.info("this node can run databases again"));
-            drain.set(Drain.Reason.UNFIT, unfit.isPresent());
         }
+    }
+
+    /** Whether this node's examination of itself does not end. */
+    boolean hangs() {
+        return hangs;
+    }
+
+    /** Whether the actor of the system database reports that it cannot commit. */
+    boolean systemCommitsWait() {
+        return problems().stream()
+                .anyMatch(problem -> problem.kind() == Health.Kind.CATALOG
+                        && DatabaseProblems.Cause.COMMITS_WAIT.word().equals(problem.cause()));
     }
 
     /** A control node knows the problems of the whole cluster, and any other node only its own. */

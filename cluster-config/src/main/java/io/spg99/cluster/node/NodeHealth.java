@@ -81,7 +81,8 @@ final class NodeHealth implements Health {
 
     /** Pings the catalog, reads which builds are in use, and looks for stalls, until the node stops. */
     void watch(Catalog catalog, ShardedDatabases databases) {
-        ping(catalog);
+        RepeatedCheck ping = new RepeatedCheck(catalog::ping, this::onPinged);
+        ping.run();
         StallWatch.Ports ports = new StallWatch.Ports(
                 () -> catalogAnswers,
                 databases::coordinatorAnswers,
@@ -93,13 +94,13 @@ final class NodeHealth implements Health {
         node.spawn(StallWatch.create(ports, node.config().getDuration("spg99.health.operation-stall")), "stall-watch");
         ActorSystem<?> system = node.system();
         system.scheduler()
-                .scheduleWithFixedDelay(
-                        CATALOG_PING_INTERVAL, CATALOG_PING_INTERVAL, () -> ping(catalog), system.executionContext());
+                .scheduleWithFixedDelay(CATALOG_PING_INTERVAL, CATALOG_PING_INTERVAL, ping, system.executionContext());
         system.scheduler()
                 .scheduleWithFixedDelay(
                         Duration.ZERO,
                         BUILDS_INTERVAL,
-                        () -> catalog.databases().builds().thenAccept(checks::onUsedBuilds),
+                        new RepeatedCheck(
+                                () -> catalog.databases().builds().thenAccept(checks::onUsedBuilds), passed -> {}),
                         system.executionContext());
     }
 
@@ -125,14 +126,13 @@ final class NodeHealth implements Health {
         checks.onStalledImports(databaseIds);
     }
 
-    private void ping(Catalog catalog) {
-        catalog.ping().whenComplete((done, failure) -> {
-            if (failure == null) {
-                catalogTrusted = Deadline.in(CATALOG_GRACE);
-            }
-            catalogAnswers = failure == null;
-            checks.onCatalogPinged(failure == null);
-        });
+    private void onPinged(boolean answered) {
+        boolean works = answered && !checks.systemCommitsWait();
+        if (works) {
+            catalogTrusted = Deadline.in(CATALOG_GRACE);
+        }
+        catalogAnswers = works;
+        checks.onCatalogPinged(works);
     }
 
     @Override
@@ -179,7 +179,8 @@ final class NodeHealth implements Health {
     }
 
     private RoleHealth catalogHealth(boolean ready) {
-        return new RoleHealth(true, ready, catalogAnswers ? "the catalog answers" : "the catalog does not answer");
+        return new RoleHealth(
+                true, ready, catalogAnswers ? "the catalog answers" : "the catalog does not answer or cannot commit");
     }
 
     private RoleHealth safekeeperHealth() {
@@ -192,7 +193,7 @@ final class NodeHealth implements Health {
 
     /**
      * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up, or while the node cannot
-     * run databases. Neither keeps its API from working. It stays ready for a while without the catalog.
+     * run databases or examine itself. None of these keeps its API from working. It stays ready for a while without the catalog.
      */
     SortedMap<String, RoleHealth> readiness() {
         SortedMap<String, RoleHealth> roles = roles(catalogTrusted.left().isPositive());
@@ -205,6 +206,9 @@ final class NodeHealth implements Health {
                 .ifPresent(why -> roles.computeIfPresent(
                         Role.COMPUTE.word(),
                         (role, compute) -> notReady(compute, "gets no databases, because " + why)));
+        if (checks.hangs()) {
+            roles.replaceAll((role, health) -> notReady(health, "the node's health check hangs"));
+        }
         return roles;
     }
 

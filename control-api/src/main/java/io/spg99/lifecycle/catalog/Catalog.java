@@ -307,9 +307,23 @@ public final class Catalog implements AutoCloseable {
         return sql.update(update, email, name, company, Account.ONLY).thenCompose(done -> account());
     }
 
-    /** Whether the catalog answers, for health checks. */
+    /** Fails unless the catalog answers and its commits end. It is for health checks, and writes no WAL. */
     public CompletionStage<Done> ping() {
-        return sql.update("SELECT 1");
+        return ping(Duration.ofSeconds(10));
+    }
+
+    /** Older commits do not count, because one backend that hangs for ever does not stop the others. */
+    CompletionStage<Done> ping(Duration commitLimit) {
+        return sql.change(connection -> {
+            long hanging = Queries.one(connection, """
+                    SELECT count(*) FROM pg_stat_activity
+                    WHERE datname = current_database() AND state = 'active' AND query = 'COMMIT'
+                      AND query_start BETWEEN now() - interval '2 minutes' AND now() - ? * interval '1 millisecond'
+                    """, Queries.NUMBER, commitLimit.toMillis());
+            if (hanging > 0) {
+                throw new SQLException("its commits do not end");
+            }
+        });
     }
 
     @Override

@@ -947,6 +947,31 @@ class CatalogTest {
     }
 
     @Test
+    void givenACommitThatHangs_whenPinged_thenUnavailableUntilItEnds() throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            statement.execute("""
+                    CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql
+                        AS 'BEGIN PERFORM pg_advisory_xact_lock(99); RETURN NULL; END';
+                    CREATE CONSTRAINT TRIGGER hang AFTER INSERT ON catalog.tenant INITIALLY DEFERRED
+                        FOR EACH ROW EXECUTE FUNCTION hang();
+                    SELECT pg_advisory_lock(99)""");
+            CompletionStage<?> creation = catalog.tenants().create("demo");
+            Awaitility.await()
+                    .until(() -> catalog.ping(Duration.ZERO)
+                            .handle((done, failure) -> failure instanceof CatalogUnavailable)
+                            .toCompletableFuture()
+                            .get());
+            get(catalog.ping(Duration.ofMinutes(1)));
+
+            statement.execute("SELECT pg_advisory_unlock(99)");
+            get(creation);
+            statement.execute("DROP FUNCTION hang CASCADE");
+        }
+        get(catalog.ping());
+    }
+
+    @Test
     void givenAClosedCatalog_whenAsked_thenUnavailable() {
         catalog.close();
         assertInstanceOf(CatalogUnavailable.class, failure(catalog.ping()));

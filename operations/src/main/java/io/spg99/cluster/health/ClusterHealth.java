@@ -30,7 +30,7 @@ public final class ClusterHealth {
             Health.Kind.CATALOG,
             null,
             "",
-            "the catalog does not answer, so wakes and API requests wait or fail",
+            "the catalog does not answer or cannot commit, so wakes and API requests wait or fail",
             "unless it is only moving, check that a compute node and two Safekeepers run, or the external catalog");
 
     private final LabelledGauges problemGauges;

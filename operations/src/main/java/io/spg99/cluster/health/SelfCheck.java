@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -31,6 +32,9 @@ public final class SelfCheck implements AutoCloseable {
     static final Duration INTERVAL = Duration.ofSeconds(2);
 
     private static final Duration STORAGE_INTERVAL = Duration.ofSeconds(1);
+
+    /** An examination hangs if it has not ended after this many intervals. A pause of the machine counts as one. */
+    private static final int MOST_MISSED = 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfCheck.class);
 
@@ -85,6 +89,8 @@ public final class SelfCheck implements AutoCloseable {
     private final NodeGauges gauges;
     private final MachineLoad load = new MachineLoad(Path.of("/proc"));
     private final ScheduledExecutorService examining = thread("self-check");
+    private final ScheduledExecutorService watching = thread("self-check-watch");
+    private final AtomicInteger missed = new AtomicInteger();
     private final ScheduledExecutorService probing = thread("object-storage-probe");
 
     public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters) {
@@ -108,14 +114,28 @@ public final class SelfCheck implements AutoCloseable {
 
     /** @param results is called on one thread, after each examination */
     public void start(Consumer<Result> results) {
-        Runnable examine = logged(() -> results.accept(examine(ClusterClock.now())));
+        start(results, fault -> {});
+    }
+
+    /** @param hangs is called on another thread, in each interval while no examination ends */
+    public void start(Consumer<Result> results, Consumer<Fault> hangs) {
+        Runnable examine = logged(() -> {
+            Result result = examine(ClusterClock.now());
+            missed.set(0);
+            results.accept(result);
+        });
         repeat(examining, INTERVAL, examine);
+        repeat(watching, INTERVAL, logged(() -> countInterval().ifPresent(hangs)));
         node.objectStorage()
                 .ifPresent(storage -> repeat(probing, STORAGE_INTERVAL, logged(() -> {
                     if (storage.check()) {
                         examining.execute(examine);
                     }
                 })));
+    }
+
+    Optional<Fault> countInterval() {
+        return missed.incrementAndGet() > MOST_MISSED ? Optional.of(Diagnosis.silent(node.name())) : Optional.empty();
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The task logs its failures, and ends with the thread.
@@ -180,6 +200,7 @@ public final class SelfCheck implements AutoCloseable {
     @Override
     public void close() {
         examining.shutdown();
+        watching.shutdown();
         node.objectStorage().ifPresent(storage -> probing.execute(storage::close));
         probing.shutdown();
     }

@@ -12,6 +12,7 @@ import io.spg99.cluster.health.NodeReport.Storage;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.testing.rules.Limits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -153,6 +157,33 @@ class SelfCheckTest {
                     .gauge()
                     .value();
             assertTrue(end > now.plus(Duration.ofDays(700)).getEpochSecond());
+        }
+    }
+
+    @Test
+    void givenAnExaminationThatHangs_thenThatIsAFaultUntilItEnds() throws InterruptedException {
+        SelfCheck.Subject node = new SelfCheck.Subject(
+                "db1",
+                1,
+                new Disks(data, data.resolve("postgres")),
+                new Certificates(data, List.of(), Optional.empty()),
+                Optional.empty(),
+                List.of(),
+                List::of,
+                () -> 0);
+        CompletableFuture<List<Fault>> hanging = new CompletableFuture<>();
+        CountDownLatch examined = new CountDownLatch(1);
+        try (SelfCheck check = new SelfCheck(node, DEFAULTS, new SimpleMeterRegistry(), hanging::join)) {
+            check.start(result -> examined.countDown());
+            assertEquals(Optional.empty(), check.countInterval());
+            for (int i = 0; i < 10; i++) {
+                check.countInterval();
+            }
+            assertEquals(Optional.of(Diagnosis.silent("db1")), check.countInterval());
+
+            hanging.complete(List.of());
+            assertTrue(examined.await(Limits.HANG_SECONDS, TimeUnit.SECONDS));
+            assertEquals(Optional.empty(), check.countInterval());
         }
     }
 

@@ -41,7 +41,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A disk of {{ $labels.node }} is nearly full, or too small for its caches
+          summary: A disk of {{ $labels.node }} is nearly full, too small for its caches, or cannot be written
           description: A full disk stops the Safekeeper and the databases of this node.
           runbook_url: operations/alerts.md#spg99disknearlyfull
       - alert: Spg99CertificateExpiring

@@ -22,7 +22,8 @@ const CLUSTER_WORDS = {
     fix_safekeeper_missing: 'Check that Safekeeper’s disk, and its network to the writer. Stop no other Safekeeper meanwhile.',
     fix_checkpoints_hang: 'Check the disk of the writer’s machine, and replace the writer.',
     fix_standby_missing: 'The database’s page shows the cause.',
-    fix_disk: 'Free some space or enlarge the disk. On a Safekeeper, also check the snapshot and archive lag below.',
+    fix_disk:
+      'If writes fail, read the kernel’s log. Otherwise free some space or enlarge the disk. On a Safekeeper, also check the snapshot and archive lag below.',
     fix_certificate: 'If the certificate is your own, replace its files. Otherwise run “spg99 doctor” on the machine ' + 'to see why it was not renewed.',
     fix_zone: 'Give each node a zone, and spread the control nodes and each Safekeeper group over three zones.',
     fix_cluster_full: 'Add a compute node or memory, or shorten idle timeouts.',
@@ -131,7 +132,8 @@ const CLUSTER_WORDS = {
     fix_safekeeper_missing: 'Проверьте диск этого Safekeeper и его связь с основным сервером. Пока не останавливайте другие Safekeeper.',
     fix_checkpoints_hang: 'Проверьте диск машины основного сервера и замените этот сервер.',
     fix_standby_missing: 'Причина показана на странице базы данных.',
-    fix_disk: 'Освободите место или увеличьте диск. Для Safekeeper проверьте ниже отставание снимков и архива.',
+    fix_disk:
+      'Если запись не работает, прочитайте журнал ядра. Иначе освободите место или увеличьте диск. Для Safekeeper проверьте ниже отставание снимков и архива.',
     fix_certificate:
       'Если это ваш собственный сертификат, замените его файлы. Иначе выполните на машине ' + '«spg99 doctor», чтобы узнать, почему он не обновился.',
     fix_zone: 'Укажите зону каждого узла и распределите управляющие узлы и каждую группу Safekeeper по трём зонам.',

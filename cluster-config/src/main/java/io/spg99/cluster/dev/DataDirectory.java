@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.files.KeyPaths;
 import io.spg99.cluster.files.RecoveryNumber;
+import io.spg99.cluster.health.Disks;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.NodeRecordsFile;
 import io.spg99.cluster.rotation.MasterKeyFiles;
@@ -256,6 +257,7 @@ public final class DataDirectory implements AutoCloseable {
     private static List<Path> contentOf(Path directory) throws IOException {
         return FileTree.children(directory).stream()
                 .filter(path -> !path.endsWith("lost+found"))
+                .filter(path -> !String.valueOf(path.getFileName()).startsWith(Disks.CHECK_FILE))
                 .toList();
     }
 

@@ -65,6 +65,7 @@ final class HealthChecks {
     private volatile Optional<String> unfit = Optional.empty();
     private volatile List<Fault> lastFaults = List.of();
     private volatile boolean hangs;
+    private volatile boolean canWriteWal = true;
 
     /** The Safekeepers that are far behind a database of this node. */
     private volatile Set<String> behind = Set.of();
@@ -119,6 +120,7 @@ final class HealthChecks {
 
     private void onExamined(SelfCheck.Result result) {
         hangs = false;
+        canWriteWal = result.report().canWriteWal();
         lastFaults = result.report().allFaults();
         update(lastFaults, result.unfit());
     }
@@ -149,6 +151,10 @@ final class HealthChecks {
                     why -> LOG.warn("this node takes no new databases, because {}", why),
                     () -> LOG.info("this node can run databases again"));
         }
+    }
+
+    boolean canWriteWal() {
+        return canWriteWal;
     }
 
     /** Whether this node's examination of itself does not end. */

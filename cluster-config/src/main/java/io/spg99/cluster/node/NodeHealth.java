@@ -192,7 +192,7 @@ final class NodeHealth implements Health {
     }
 
     /**
-     * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up, or while the node cannot
+     * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up or cannot write, or while the node cannot
      * run databases or examine itself. None of these keeps its API from working. It stays ready for a while without the catalog.
      */
     SortedMap<String, RoleHealth> readiness() {
@@ -206,6 +206,11 @@ final class NodeHealth implements Health {
                 .ifPresent(why -> roles.computeIfPresent(
                         Role.COMPUTE.word(),
                         (role, compute) -> notReady(compute, "gets no databases, because " + why)));
+        if (!checks.canWriteWal()) {
+            roles.computeIfPresent(
+                    Role.SAFEKEEPER.word(),
+                    (role, all) -> notReady(all, "the disk of this node's Safekeeper cannot be written"));
+        }
         if (checks.hangs()) {
             roles.replaceAll((role, health) -> notReady(health, "the node's health check hangs"));
         }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.files.RecoveryNumber;
+import io.spg99.cluster.health.Disks;
 import io.spg99.cluster.input.UserError;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.storage.file.FileTree;
@@ -98,7 +99,9 @@ public final class SafekeeperHome {
         if (!Files.isDirectory(root)) {
             throw new UserError("%s is not a directory: choose another with --data DIR".formatted(root));
         }
-        if (FileTree.children(root).stream().anyMatch(path -> !ours.contains(String.valueOf(path.getFileName())))) {
+        if (FileTree.children(root).stream()
+                .map(path -> String.valueOf(path.getFileName()))
+                .anyMatch(name -> !ours.contains(name) && !name.startsWith(Disks.CHECK_FILE))) {
             throw new UserError(
                     "%s contains %s: choose an empty or new directory with --data DIR".formatted(root, foreign));
         }

@@ -21,6 +21,9 @@ import java.util.Set;
  */
 public record Disks(Path data, Path postgres) {
 
+    /** The beginning of the name of the file that the health check writes. A crash can leave one behind. */
+    public static final String CHECK_FILE = ".spg99-check-";
+
     private static final String DATA = "data";
     private static final String POSTGRES = "postgres";
     private static final List<String> PARTS = List.of(DATA, "safekeepers", POSTGRES, "objects", "page-cache", "logs");

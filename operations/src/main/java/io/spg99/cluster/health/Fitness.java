@@ -51,7 +51,8 @@ final class Fitness {
                         || disk.freeBytes() < factor * settings.diskFull().on(disk))
                 .findFirst();
         isDiskFull = full.isPresent();
-        return full.map(disk -> "its %s disk is %s".formatted(disk.name(), disk.isWritable() ? "full" : "read-only"))
+        return full.map(disk -> "its %s disk %s"
+                        .formatted(disk.name(), disk.isWritable() ? "is full" : "is read-only or hangs"))
                 .or(() -> failsAlone(storage, now)
                         ? Optional.of("it cannot use object storage, although other nodes can")
                         : Optional.empty());

@@ -36,6 +36,15 @@ record NodeFaults(String node, HealthSettings settings) {
                 "free some space, or enlarge the disk"));
     }
 
+    Fault ofFailedWrite(NodeReport.Disk disk, String why) {
+        return new Fault(
+                Kind.DISK,
+                node,
+                disk.name(),
+                "the %s disk of %s cannot be written: %s".formatted(disk.name(), node, quoted(why)),
+                "read the kernel's log, and check whether the file system is frozen or has become read-only");
+    }
+
     /**
      * A disk that is nearly full already has its own fault. This one has the same kind, because a node of an earlier
      * release cannot read a report with an unknown kind.

@@ -145,6 +145,13 @@ public record NodeReport(
                         .toList();
     }
 
+    /** The Safekeepers' directory is on the data disk unless it has one of its own. */
+    public boolean canWriteWal() {
+        String name = disks.stream().anyMatch(disk -> disk.name().equals("safekeepers")) ? "safekeepers" : "data";
+        return safekeepers.isEmpty()
+                || disks.stream().noneMatch(disk -> disk.name().equals(name) && !disk.isWritable());
+    }
+
     boolean hasFigures() {
         return load.cpus() > 0;
     }
@@ -153,7 +160,12 @@ public record NodeReport(
     public record Load(int cpus, double cpu, long memoryBytes, long memoryUsedBytes) {}
 
     /** @param hasPostgres whether the node's PostgreSQL servers keep their files on it */
-    public record Disk(String name, long totalBytes, long freeBytes, boolean isWritable, boolean hasPostgres) {}
+    public record Disk(String name, long totalBytes, long freeBytes, boolean isWritable, boolean hasPostgres) {
+
+        Disk unwritable() {
+            return new Disk(name, totalBytes, freeBytes, false, hasPostgres);
+        }
+    }
 
     /** The largest values among the databases that are awake on the node. */
     public record Lag(Map<String, Long> safekeeperBytes, long snapshotBytes, double archiveSeconds) {}

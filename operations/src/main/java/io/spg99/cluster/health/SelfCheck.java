@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executors;
@@ -87,6 +88,7 @@ public final class SelfCheck implements AutoCloseable {
     private final NodeFaults judge;
     private final Fitness fitness;
     private final NodeGauges gauges;
+    private final DiskWrites writes = new DiskWrites();
     private final MachineLoad load = new MachineLoad(Path.of("/proc"));
     private final ScheduledExecutorService examining = thread("self-check");
     private final ScheduledExecutorService watching = thread("self-check-watch");
@@ -162,14 +164,20 @@ public final class SelfCheck implements AutoCloseable {
     }
 
     Result examine(Instant now) {
-        List<NodeReport.Disk> disks = node.disks().measure();
+        Map<String, String> failedWrites = writes.examine(node.disks().mounts());
+        List<NodeReport.Disk> disks = node.disks().measure().stream()
+                .map(disk -> failedWrites.containsKey(disk.name()) ? disk.unwritable() : disk)
+                .toList();
         List<CertificateFigures> certificates = node.certificates().read();
         ObjectStorageWatch.State storage =
                 node.objectStorage().map(ObjectStorageWatch::state).orElse(ObjectStorageWatch.State.UNKNOWN);
         List<Fault> faults = new ArrayList<>(noticed.get());
         node.failingSafekeepers().get().forEach(id -> faults.add(judge.ofFailingSafekeeper(id)));
         storage.fault().map(judge::of).ifPresent(faults::add);
-        disks.forEach(disk -> judge.of(disk).ifPresent(faults::add));
+        disks.forEach(disk -> Optional.ofNullable(failedWrites.get(disk.name()))
+                .map(why -> judge.ofFailedWrite(disk, why))
+                .or(() -> judge.of(disk))
+                .ifPresent(faults::add));
         long cacheGrowth = gauges.cacheGrowthBytes();
         disks.forEach(disk -> judge.ofCacheShares(disk, cacheGrowth).ifPresent(faults::add));
         certificates.forEach(certificate -> judge.of(certificate, now).ifPresent(faults::add));

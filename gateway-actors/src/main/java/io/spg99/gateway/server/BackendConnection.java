@@ -188,13 +188,13 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         return bootstrap
                 .channelFactory(gateway.sockets())
                 .option(ChannelOption.TCP_NODELAY, true)
-                .option(ChannelOption.SO_KEEPALIVE, true)
                 .handler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
                         String name = gateway.settings().tls().backendName();
                         SslHandler tls = gateway.tls().backend.newHandler(channel.alloc(), name, writer.port());
                         channel.pipeline().addLast(tls, handler);
+                        LinkWatch.start(channel, LinkWatch.SILENCE);
                     }
                 })
                 .connect(writer.host(), writer.port());

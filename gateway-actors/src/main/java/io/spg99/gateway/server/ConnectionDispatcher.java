@@ -29,6 +29,9 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private static final String TOO_MANY_CONNECTIONS = "53300";
 
+    /** The database's refusal if this Gateway keeps failing to connect to its writer. */
+    private static final String UNREACHABLE = "57P03";
+
     /** A connection that finds its next client within this time saves the query that clears the last one's name. */
     private static final int CLEAR_NAMES_AFTER_MILLIS = 20;
 
@@ -297,6 +300,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             return;
         }
         opener.loginSucceeded();
+        opener.setUnanswered(false);
         PooledSession owner = server.owner();
         if (owner == null) {
             giveBack(server);
@@ -308,6 +312,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     @Override
     public void loginRefused(ServerConnection server, SqlError error) {
+        opener.setUnanswered(false);
         connections.remove(server);
         server.release();
         if (server.backend().ahead()) {
@@ -370,6 +375,9 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             requeueOwner(server);
             serve();
         } else {
+            if (lease.isHeldFor(server.generation())) {
+                opener.setUnanswered(true);
+            }
             requestLeaseAgain(server, reason);
         }
     }
@@ -490,12 +498,18 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     }
 
     void leaseRefused(SqlError error) {
-        waiting.snapshot().forEach(session -> session.refused(error));
+        if (error.sqlState().equals(UNREACHABLE) && opener.noAnswer(false).isPresent()) {
+            // The database is awake, so a listener that stayed connected would miss its notifications.
+            waiting.snapshot().forEach(session -> session.fail(error));
+        } else {
+            waiting.snapshot().forEach(session -> session.refused(error));
+        }
         opener.dropAhead("refused", server -> true);
     }
 
     /** Closes all connections to this generation and earlier ones, and tells the sessions that use them. */
     void writerGone(int generation, LeaseEvent.Reason reason) {
+        opener.setUnanswered(false);
         for (ServerConnection server : connections.snapshot()) {
             if (server.generation() > generation) {
                 continue;
@@ -525,7 +539,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     }
 
     void expireWaits(long nowNanos) {
-        waiting.expire(nowNanos, waitCause(), opener::exhausted);
+        waiting.expire(nowNanos, waitCause(), () -> opener.noAnswer(lease.isHeld()), opener::exhausted);
     }
 
     private WaitQueue.Cause waitCause() {

@@ -6,6 +6,7 @@ import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,11 @@ final class ConnectionOpener {
     /** Any role may replace a connection that has been free for this long. */
     private static final Duration UNUSED_AFTER = Duration.ofSeconds(1);
 
+    private static final SqlError NO_ANSWER = new SqlError(
+            "57P03",
+            "the database's server does not answer this Gateway's logins",
+            "Retry in a few seconds, or use another Gateway. The database's last_error may have the cause.");
+
     private final PoolContext context;
     private final DatabasePools database;
     private final OtherPools otherPools;
@@ -45,6 +51,9 @@ final class ConnectionOpener {
     private long noConnectsBeforeNanos = System.nanoTime();
     /** The server's error for that, until a login succeeds again. */
     private @Nullable SqlError noRoom;
+
+    /** The last attempt to log in at the leased server got no answer. */
+    private boolean unanswered;
 
     ConnectionOpener(
             PoolContext context,
@@ -247,6 +256,20 @@ final class ConnectionOpener {
 
     void loginSucceeded() {
         noRoom = null;
+    }
+
+    void setUnanswered(boolean isUnanswered) {
+        unanswered = isUnanswered;
+    }
+
+    /** Returns the error for waiting sessions if the server is why they wait, and not the other sessions. */
+    Optional<SqlError> noAnswer(boolean isLeased) {
+        Duration slow =
+                unanswered ? Duration.ZERO : context.limits().checkoutTimeout().dividedBy(2);
+        boolean isSilent = isLeased
+                ? connections.stream().anyMatch(server -> !server.awaitsLease() && server.connectingLongerThan(slow))
+                : unanswered;
+        return isSilent ? Optional.of(NO_ANSWER) : Optional.empty();
     }
 
     private boolean backingOff() {

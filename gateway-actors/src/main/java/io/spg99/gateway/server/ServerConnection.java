@@ -307,6 +307,10 @@ final class ServerConnection implements BackendConnection.Listener {
         return outdated || (!isReserved() && System.nanoTime() - openedNanos > lifetime.toNanos());
     }
 
+    boolean connectingLongerThan(Duration limit) {
+        return !connected && System.nanoTime() - openedNanos > limit.toNanos();
+    }
+
     boolean connectedLongerThan(Duration limit, long nowNanos) {
         return nowNanos - connectedNanos > limit.toNanos();
     }

@@ -167,9 +167,10 @@ final class WaitQueue {
     /**
      * Sends a notice to sessions that have waited for a while, and ends those that have waited for too long.
      *
+     * @param noAnswer gives the error if the server does not answer logins. The lease then comes and goes.
      * @param allBusy gives the error for the cause ALL_BUSY
      */
-    void expire(long nowNanos, Cause cause, Supplier<SqlError> allBusy) {
+    void expire(long nowNanos, Cause cause, Supplier<Optional<SqlError>> noAnswer, Supplier<SqlError> allBusy) {
         Duration notice = context.gateway().settings().times().wakeNotice();
         Duration limit = limit(cause);
         boolean available = cause == Cause.ALL_BUSY;
@@ -190,10 +191,10 @@ final class WaitQueue {
         }
         if (!late.isEmpty()) {
             SqlError error = switch (cause) {
-                case WAKING, REPLICA_STARTING -> WAKE_TIMEOUT;
+                case WAKING, REPLICA_STARTING -> noAnswer.get().orElse(WAKE_TIMEOUT);
                 case FROZEN -> FROZEN_TOO_LONG;
                 case PAUSED -> PAUSED_TOO_LONG;
-                case ALL_BUSY -> allBusy.get();
+                case ALL_BUSY -> noAnswer.get().orElseGet(allBusy);
             };
             context.gateway().metrics().checkoutTimeouts.increment(late.size());
             late.forEach(session -> session.fail(error));

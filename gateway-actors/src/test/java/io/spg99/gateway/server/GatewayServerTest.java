@@ -46,6 +46,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 import org.postgresql.copy.CopyManager;
@@ -282,6 +284,21 @@ class GatewayServerTest {
         gateway.databases.awake();
         try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"200ms", "10m"})
+    void givenWriterThatAnswersNoLogin_whenTheWaitEnds_thenTheErrorSaysSo(String loginTimeout) throws Exception {
+        gateway = new GatewayFixture(
+                postgres, "pool.checkout-timeout = 1s, wake-timeout = 1s, backend-login-timeout = " + loginTimeout);
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            gateway.databases.awakeAt(silent.getLocalPort());
+
+            SQLException error = assertThrows(SQLException.class, gateway::connect);
+
+            assertEquals("57P03", error.getSQLState(), error::toString);
+            assertTrue(error.toString().contains("does not answer this Gateway's logins"), error::toString);
         }
     }
 

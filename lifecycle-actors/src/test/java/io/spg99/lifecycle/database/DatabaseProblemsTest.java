@@ -4,10 +4,15 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseProblems.Affected;
 import io.spg99.lifecycle.database.DatabaseProblems.Cause;
 import io.spg99.storage.quorum.QuorumEvent;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -26,10 +31,13 @@ class DatabaseProblemsTest {
     private final World world = new World(KIT, new HistoryServices(new FakeHistories(), 0, Optional::empty, lags));
 
     @BeforeEach
-    void letCommitsWait() {
+    void wake() {
         lags.bindTo(meters);
         world.create();
         world.wake(2);
+    }
+
+    private void letCommitsWait() {
         world.say(new QuorumEvent.Waiting(2, Optional.of("commits wait")));
         awaitSentences(Cause.COMMITS_WAIT, "commits wait");
     }
@@ -51,14 +59,64 @@ class DatabaseProblemsTest {
                         .value());
     }
 
+    private void reportLoad() {
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+    }
+
+    /** A connect of the Gateway times out, and the Gateway asks for its lease again. */
+    private void failToConnect(boolean writerReports) {
+        world.clockAdvances(Duration.ofSeconds(3));
+        if (writerReports) {
+            reportLoad();
+        }
+        world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
+        world.deliver(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
+        world.awaitIdle();
+    }
+
+    @Test
+    void givenARunningWriter_whenAGatewayKeepsFailingToConnect_thenItsClientsAreToldAndTheCauseIsShownForAWhile() {
+        failToConnect(true);
+        failToConnect(true);
+        awaitSentences(Cause.WRITER_UNREACHABLE);
+
+        failToConnect(true);
+        assertEquals(
+                "57P03",
+                world.gateway.expectMessageClass(LeaseEvent.Refused.class).sqlState());
+        String cause = "the Gateway at node-1 cannot connect to the writer on node-1";
+        awaitSentences(Cause.WRITER_UNREACHABLE, cause);
+        reportLoad();
+        await().untilAsserted(() ->
+                assertEquals(Optional.of(cause), world.catalog.views.getLast().lastError()));
+
+        world.clockAdvances(Duration.ofSeconds(20));
+        reportLoad();
+        awaitSentences(Cause.WRITER_UNREACHABLE);
+        await().untilAsserted(() ->
+                assertEquals(Optional.empty(), world.catalog.views.getLast().lastError()));
+    }
+
+    @Test
+    void givenAWriterWhoseNodeIsSilent_whenAGatewayKeepsFailingToConnect_thenItsClientsWaitForTheFailover() {
+        reportLoad();
+        for (int i = 0; i < 4; i++) {
+            failToConnect(false);
+            world.expectPools(PoolsCommand.FromGateway.class);
+        }
+        awaitSentences(Cause.WRITER_UNREACHABLE);
+    }
+
     @Test
     void givenACause_whenItEnds_thenItIsGone() {
+        letCommitsWait();
         world.say(new QuorumEvent.Waiting(2, Optional.empty()));
         awaitSentences(Cause.COMMITS_WAIT);
     }
 
     @Test
     void givenACause_whenTheDatabaseFallsAsleep_thenItIsGone() {
+        letCommitsWait();
         world.database.tell(new Database.Stop(world.replies.getRef()));
         world.accepted();
         world.ended(2, "stopped");
@@ -67,6 +125,7 @@ class DatabaseProblemsTest {
 
     @Test
     void givenACause_whenTheActorEndsAbruptly_thenItIsGone() {
+        letCommitsWait();
         KIT.stop(world.database);
         awaitSentences(Cause.COMMITS_WAIT);
     }

@@ -120,6 +120,7 @@ public record ComputeEventHandler(
 
     /** Maintenance uses all the CPU that it gets, which is no reason to scale an idle database up. */
     private Step.Go onLoad(Existing database, GenerationEvent.Load load) {
+        demand.onWriterReported(database);
         fullNode.reportUse(database);
         return maintenance.isRunning(database)
                 ? Step.act(() -> autoscaling.meterLoad(database, load))

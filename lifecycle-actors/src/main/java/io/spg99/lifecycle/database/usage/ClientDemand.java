@@ -28,6 +28,7 @@ public final class ClientDemand {
     private final PoolsChild pools;
     private final SleepMaintenance maintenance;
     private final DatabaseMeter meter;
+    private final GatewayReach reach;
 
     /** When a Gateway last asked for the writer or reported busy connections. */
     private Optional<Instant> lastUsed = Optional.empty();
@@ -76,11 +77,15 @@ public final class ClientDemand {
         this.pools = pools;
         this.maintenance = maintenance;
         this.meter = meter;
+        this.reach = new GatewayReach(actor);
     }
 
     public void onLease(Existing database, LeaseCommand command) {
         if (meter.lease(command, actor.now())) {
             computes.tellWriter(GenerationCommand.Attend.INSTANCE);
+        }
+        if (command instanceof LeaseCommand.Unanswered) {
+            reach.onUnanswered(database, command.gateway());
         }
         switch (command) {
             case LeaseCommand.Acquire acquire -> onAcquire(database, acquire);
@@ -89,6 +94,10 @@ public final class ClientDemand {
             case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
             case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
         }
+    }
+
+    public void onWriterReported(Existing database) {
+        reach.onWriterReported(database);
     }
 
     public void onClientWaits(Existing database, ClientOrigin client) {
@@ -118,6 +127,15 @@ public final class ClientDemand {
         if (exhausted.isPresent()) {
             String message = "database \"" + database.spec().name() + "\" may not wake";
             acquire.replyTo().tell(new LeaseEvent.Refused("53400", message, exhausted.get()));
+            return;
+        }
+        if (reach.followsFailure(acquire)) {
+            // A writer that no client reaches is idle, and would report its load too seldom to count as running.
+            computes.tellWriter(GenerationCommand.Attend.INSTANCE);
+        }
+        Optional<LeaseEvent.Refused> unreachable = reach.judge(database, acquire);
+        if (unreachable.isPresent()) {
+            acquire.replyTo().tell(unreachable.get());
             return;
         }
         if (!acquire.onlyIfAwake()) {

@@ -9,6 +9,7 @@ import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
@@ -141,6 +142,40 @@ class RestartTest {
 
         expectAnswer("booting", 2);
         assertEquals(1, world.started.size());
+    }
+
+    @Test
+    void givenAnActorThatLeaves_thenAStartAndARestartAreLeftToTheNextOne() {
+        world.wake(2);
+        world.deliver(Database.Leave.INSTANCE);
+
+        world.deliver(new Database.Start(world.replies.getRef()));
+        restart(2);
+        world.close();
+
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Unavailable.class)
+                .interrupted());
+        assertTrue(caller.expectMessageClass(DatabaseReply.Unavailable.class).interrupted());
+        assertEquals(1, world.started.size());
+    }
+
+    @Test
+    void givenTheStateError_thenItStartsAndClientsAreAdmittedAgain() {
+        World failed = World.after(
+                KIT,
+                new DatabaseEvent.DatabaseCreated(Samples.spec("db1"), Samples.AT),
+                DatabaseEvent.BaseMade.of(new Base("image", Samples.BASE), Samples.AT),
+                new DatabaseEvent.TimelineCreated(Samples.AT),
+                new DatabaseEvent.GenerationStarting(2, Samples.AT),
+                new DatabaseEvent.WakeFailed("out of luck", Samples.AT));
+        failed.acquire();
+
+        failed.deliver(new Database.Restart(2, failed.replies.getRef()));
+
+        assertEquals("booting", failed.accepted().state());
+        failed.expectPools(PoolsCommand.Admit.class);
+        failed.close();
     }
 
     @Test

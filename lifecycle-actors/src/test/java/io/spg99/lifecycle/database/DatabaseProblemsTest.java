@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static java.util.stream.Collectors.toMap;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,10 +11,13 @@ import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseProblems.Affected;
 import io.spg99.lifecycle.database.DatabaseProblems.Cause;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.safekeeper.SafekeeperId;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -127,6 +131,24 @@ class DatabaseProblemsTest {
     void givenACause_whenTheActorEndsAbruptly_thenItIsGone() {
         letCommitsWait();
         KIT.stop(world.database);
+        awaitSentences(Cause.COMMITS_WAIT);
+    }
+
+    @Test
+    void givenAProbeThatWaitsForFullSafekeepers_whenTheWriterIsLost_thenNoCauseStays() {
+        world.knowsProbes.set(true);
+        world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
+        world.awaitIdle();
+        Map<SafekeeperId, String> unable = SafekeeperId.ALL.stream().collect(toMap(seat -> seat, seat -> "is full"));
+        for (int check = 0; check < 10; check++) {
+            world.say(new QuorumEvent.Surveyed(2, Map.of(), unable));
+        }
+        world.awaitIdle();
+
+        world.report(new GenerationEvent.Ended(2, false, "crashed"));
+        world.expectWritten(DatabaseEvent.GenerationEnded.class);
+        world.awaitIdle();
+
         awaitSentences(Cause.COMMITS_WAIT);
     }
 }

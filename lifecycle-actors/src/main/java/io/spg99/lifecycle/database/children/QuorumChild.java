@@ -156,8 +156,9 @@ public final class QuorumChild {
             return false;
         }
         stall = cause;
-        showWait();
+        // The other cause stays as it is, and the actor has cleared it if the writer is gone.
         if (full.isEmpty()) {
+            showWait();
             actor.log().warn("{}", cause.orElse("commits wait no longer"));
         }
         return full.isEmpty();

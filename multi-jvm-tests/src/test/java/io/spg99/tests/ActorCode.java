@@ -38,6 +38,7 @@ final class ActorCode {
     /** These classes look like parts of actors, but their methods run on other threads. */
     private static final Set<String> ON_OTHER_THREADS = Set.of(
             // The generation only holds these, and calls them in blocking steps.
+            "CommitProbe",
             "FinalCommit",
             "Prefetch",
             "StandbyMonitor",

@@ -151,7 +151,6 @@ final class Membership {
         if (settings.roles().contains(Role.COMPUTE)) {
             roles.add(ShardedDatabases.NAMES_CLIENTS);
             roles.add(ShardedDatabases.SLEEPS_IF_UNUSED);
-            roles.add(ShardedDatabases.KNOWS_REPETITIONS);
         }
         // Only 'spg99 dev' and the parts that join it run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {

@@ -34,7 +34,8 @@ public enum Format {
     /** A node without it could not read the events of a standby, and would run one as the candidate of a handoff. */
     V13(13, "reads-format-13", 19),
 
-    /** A node without it could not read a request for a restart. Nothing is stored, so its version is not recorded. */
+    // Nothing of this format is stored, so nothing records its catalog version.
+    /** A node without it could not read a probe or a restart, and would run a repeated request twice. */
     V14(14, "reads-format-14", 20);
 
     private final int number;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.settings.DatabaseSetting;
 import java.lang.reflect.Field;
 import java.util.HashSet;
@@ -101,5 +102,10 @@ class FormatTest {
             roles.add(format.role());
         }
         assertEquals(Optional.empty(), Format.firstMissing(roles));
+    }
+
+    @Test
+    void theDatabaseActorsKnowTheRoleOfFormat14() {
+        assertEquals(Format.V14.role(), ShardedDatabases.KNOWS_REPETITIONS);
     }
 }

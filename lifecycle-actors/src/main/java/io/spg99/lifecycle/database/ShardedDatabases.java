@@ -60,8 +60,8 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** The role of the nodes that can read {@link Database.SleepIfUnused}. Older programs ignore it. */
     public static final String SLEEPS_IF_UNUSED = "sleeps-if-unused";
 
-    /** The role of the nodes that recognize a repeated request for a restore or a restore point by its ID. */
-    public static final String KNOWS_REPETITIONS = "knows-repeated-requests";
+    /** The role of format 14, whose nodes recognize a repeated request for a restore or a restore point by its ID. */
+    public static final String KNOWS_REPETITIONS = "reads-format-14";
 
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 

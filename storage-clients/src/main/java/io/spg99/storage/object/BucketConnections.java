@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.AbortableInputStream;
@@ -26,8 +27,8 @@ import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 
 /**
- * A pool of HTTP connections to a bucket. It reports each request to a {@link RequestObserver}, and sends reads and small
- * conditional puts as {@link HedgedRequest}s.
+ * A pool of HTTP connections to a bucket. It reports each request to a {@link RequestObserver}, and sends reads, small
+ * conditional puts and some deletes as {@link HedgedRequest}s.
  */
 final class BucketConnections implements SdkHttpClient {
 
@@ -39,6 +40,13 @@ final class BucketConnections implements SdkHttpClient {
 
     /** A body up to this length is kept in memory. Its transfer is too short to be mistaken for a lost request. */
     static final int SMALL_BODY = 64 * 1024;
+
+    /**
+     * Objects that are deleted only after another one has superseded them, so that nobody needs their names again: tails
+     * and history files of the WAL, and the states of earlier shutdowns. Stops and branches wait for these deletions.
+     */
+    private static final Pattern SUPERSEDED =
+            Pattern.compile("/timelines/[0-9a-f]+/(tail/[^/]+|wal/[^/]+\\.history|estate/[^/]+)$");
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
@@ -106,7 +114,7 @@ final class BucketConnections implements SdkHttpClient {
 
     /**
      * The server may still execute a request after its copy was answered. A late conditional put replaces nothing, but a
-     * late delete could remove an object that the caller has written since.
+     * late delete could remove an object that the caller has written since, unless it is {@link #SUPERSEDED}.
      */
     private static boolean mayBeCopied(SdkHttpRequest request) {
         return switch (request.method()) {
@@ -117,6 +125,7 @@ final class BucketConnections implements SdkHttpClient {
                                         .isPresent()
                                 || request.firstMatchingHeader(GoogleStorage.IF_GENERATION)
                                         .isPresent());
+            case DELETE -> SUPERSEDED.matcher(request.encodedPath()).find();
             default -> false;
         };
     }

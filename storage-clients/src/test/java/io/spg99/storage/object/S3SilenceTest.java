@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -84,6 +85,21 @@ class S3SilenceTest {
         assertArrayEquals(new byte[] {7}, store.read("a", 0, 1));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "tail/0000000003345CF0-0000000003345F90-00000003",
+        "wal/00000002.history",
+        "estate/00000000033479E8-0000000D"
+    })
+    void givenADeletionOfASupersededObjectThatHangs_thenItIsRepeated(String name) throws IOException {
+        bucket.store("timelines/0a/" + name, new byte[1]);
+        hangTwice(Fault.NO_ANSWER);
+
+        store.delete("timelines/0a/" + name);
+
+        assertEquals(List.of(), bucket.keys());
+    }
+
     @Test
     void givenASlowRead_whenItsCopiesAreThrottled_thenItsOwnAnswerCounts() throws IOException {
         bucket.store("a", new byte[] {1});
@@ -126,7 +142,7 @@ class S3SilenceTest {
             return Fault.NONE;
         });
 
-        store.delete("a");
+        store.delete("timelines/0a/layers/a");
         store.replace("b", Files.write(directory.resolve("b"), new byte[1]));
         store.putIfAbsent("large", new byte[BucketConnections.SMALL_BODY + 1]);
 

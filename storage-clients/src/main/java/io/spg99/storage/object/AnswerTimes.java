@@ -36,7 +36,11 @@ final class AnswerTimes {
         }
         long[] sorted = Arrays.copyOf(nanos, (int) Math.min(count, REMEMBERED));
         Arrays.sort(sorted);
-        return Duration.ofNanos(Math.max(leastNanos, 2 * sorted[sorted.length - 1 - sorted.length / OUTLIERS]));
+        long usual = sorted[sorted.length - 1 - sorted.length / OUTLIERS];
+        // Two slow answers in a row count at once, so that a bucket that has just slowed down gets few copies.
+        long lastTwo =
+                Math.min(nanos[Math.floorMod(count - 1, REMEMBERED)], nanos[Math.floorMod(count - 2, REMEMBERED)]);
+        return Duration.ofNanos(Math.max(leastNanos, 2 * Math.max(usual, lastTwo)));
     }
 
     /** Returns how long a body may bring no byte. */

@@ -20,8 +20,11 @@ class AnswerTimesTest {
     void theWaitFollowsNearlyAllAnswers_andNotTheOutliers() {
         assertEquals(1000, waitAfter(0, 0));
         assertEquals(200, waitAfter(32, 20));
-        assertEquals(200, waitAfter(4, 2000));
-        assertEquals(4000, waitAfter(1, 2000));
+        assertEquals(200, waitAfter(1, 2000));
+        assertEquals(4000, waitAfter(1, 2000), "two in a row");
+        waitAfter(2, 2000);
+        assertEquals(200, waitAfter(1, 20), "four of 32");
+        assertEquals(4000, waitAfter(1, 2000), "five of 32");
         assertEquals(200, waitAfter(28, 20));
     }
 

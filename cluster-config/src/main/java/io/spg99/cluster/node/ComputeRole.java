@@ -242,7 +242,7 @@ final class ComputeRole {
                                         formats::allowsDeletion),
                                 ClusterClock.CLOCK),
                         this::forgetTimeline,
-                        node.resources().blocking()),
+                        node.resources().blocking(Role.COMPUTE)),
                 discovery.pageservers(),
                 DatabaseCatalog.NONE,
                 new ColdStarts(new SimpleMeterRegistry()),

@@ -301,7 +301,7 @@ final class ControlRole {
                 this::apiUrls,
                 revocations,
                 podTokens,
-                node.resources().blocking());
+                node.resources().blocking(Role.CONTROL));
     }
 
     /** The address for connection strings and jobs. Every Gateway serves every database, so any of them will do. */

@@ -38,7 +38,7 @@ final class GenerationPart implements PartNode.Part {
 
     private static final Duration REMOVE_LIMIT = Duration.ofSeconds(5);
 
-    private final ExecutorService blocking = NodeResources.blockingThreads();
+    private final ExecutorService blocking = NodeThreads.forServers();
 
     /** Closed in this order. */
     private final List<AutoCloseable> resources = new ArrayList<>();

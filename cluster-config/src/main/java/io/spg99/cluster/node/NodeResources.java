@@ -22,7 +22,6 @@ import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -45,11 +44,6 @@ final class NodeResources implements AutoCloseable {
     /** The name is part of each log line, so it does not follow the name of the class. */
     private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.node.Groundwork");
 
-    /** These threads start and stop computes, which is mostly copying and waiting. */
-    private static final int BLOCKING_THREADS = 32;
-
-    private static final int BLOCKING_QUEUE = 10_000;
-
     /**
      * The storage that the computes and the Pageserver of one node share.
      *
@@ -70,7 +64,7 @@ final class NodeResources implements AutoCloseable {
     }
 
     private final PrometheusMeterRegistry meters = new NodeMeters();
-    private final ExecutorService blocking = blockingThreads();
+    private final NodeThreads threads = new NodeThreads();
     private final RequestOutcomes requests = new RequestOutcomes();
     private final DatabaseProblems databaseProblems = new DatabaseProblems();
     private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
@@ -98,7 +92,7 @@ final class NodeResources implements AutoCloseable {
 
             PageServices pages = new PageServices(config, pageservers, () -> pki.internal(TlsIdentity.MEMBER));
             resources.add(pages);
-            storage = Blocking.run(blocking, () -> open(settings, config, binaries, user, pages, pki));
+            storage = Blocking.run(threads.common(), () -> open(settings, config, binaries, user, pages, pki));
         } else {
             storage = CompletableFuture.failedFuture(new IllegalStateException(
                     "this node has no storage: roles=" + settings.member().roles()));
@@ -135,7 +129,7 @@ final class NodeResources implements AutoCloseable {
             return new Storage(builds, user, objects, images, pages, Optional.empty());
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
-        CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), blocking);
+        CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), threads.servers());
         CommitLatency.measure(Computes.runDirectory(settings.postgres()), user, meters);
         LimitCounters.measure(Computes.runDirectory(settings.postgres()), user, meters);
         ComputeNode node = Computes.open(
@@ -148,7 +142,7 @@ final class NodeResources implements AutoCloseable {
                 settings.postgres(),
                 settings.member(),
                 pki,
-                blocking,
+                threads.servers(),
                 meters,
                 resources);
         // Only dev is sure to have its objects on this machine. Other storage may come back.
@@ -256,9 +250,14 @@ final class NodeResources implements AutoCloseable {
         return pageservers;
     }
 
-    /** The threads for work that blocks. */
+    /** See {@link NodeThreads#common}. */
     ExecutorService blocking() {
-        return blocking;
+        return threads.common();
+    }
+
+    /** See {@link NodeThreads#of}. */
+    ExecutorService blocking(Role role) {
+        return threads.of(role);
     }
 
     /** Registers a resource, which is closed after those that were registered before it. */
@@ -270,7 +269,7 @@ final class NodeResources implements AutoCloseable {
     @Override
     public void close() {
         storage.handle((made, failure) -> made).join();
-        blocking.shutdown();
+        threads.close();
         closeAll(resources);
         meters.close();
     }
@@ -283,13 +282,5 @@ final class NodeResources implements AutoCloseable {
                 LOG.warn("cannot close a resource: {}", resource, e);
             }
         }
-    }
-
-    static ExecutorService blockingThreads() {
-        return Blocking.pool(
-                BLOCKING_THREADS,
-                Duration.ofSeconds(30),
-                BLOCKING_QUEUE,
-                Thread.ofPlatform().daemon().name("blocking-", 1).factory());
     }
 }

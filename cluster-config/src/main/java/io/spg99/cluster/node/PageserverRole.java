@@ -156,7 +156,7 @@ final class PageserverRole {
         node.spawn(
                 BucketService.create(
                         new BucketTimelines(objects, system, storage.images(), deletion),
-                        node.resources().blocking()),
+                        node.resources().blocking(Role.PAGESERVER)),
                 "bucket-timelines");
     }
 

@@ -2,16 +2,19 @@ package io.spg99.compute.role;
 
 import io.spg99.storage.postgres.OsUser;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** Keeps the servers of a node in step with the shared roles in the catalog. It is thread-safe and does not block. */
@@ -19,6 +22,9 @@ public final class SharedRoles {
 
     /** Each comparison starts a PostgreSQL process, and a tenant can have hundreds of awake databases. */
     private static final int AT_ONCE = 4;
+
+    /** A server that hangs delays the comparison of the next one for at most this long. */
+    private static final Duration HOLD_LIMIT = Duration.ofSeconds(1);
 
     /** @param loginsChanged makes the generation read its logins; it must not block */
     public record Server(String databaseId, String tenantUser, String timeline, Path pgdata, Runnable loginsChanged) {}
@@ -108,17 +114,16 @@ public final class SharedRoles {
     }
 
     private CompletionStage<Void> syncAll(List<ServerRoles> outdated) {
-        Queue<ServerRoles> left = new ConcurrentLinkedQueue<>(outdated);
-        List<CompletableFuture<?>> workers = new ArrayList<>();
-        for (int i = 0; i < Math.min(AT_ONCE, outdated.size()); i++) {
-            workers.add(CompletableFuture.runAsync(
-                    () -> {
-                        for (ServerRoles next = left.poll(); next != null; next = left.poll()) {
-                            next.syncQuietly(Request.NONE);
-                        }
-                    },
-                    blocking));
+        Deque<CompletableFuture<?>> turns =
+                new ArrayDeque<>(Collections.nCopies(AT_ONCE, CompletableFuture.completedFuture(true)));
+        List<CompletableFuture<?>> comparisons = new ArrayList<>();
+        for (ServerRoles next : outdated) {
+            CompletableFuture<?> turn = turns.removeFirst();
+            CompletableFuture<Boolean> compared = turn.thenApplyAsync(any -> next.syncQuietly(Request.NONE), blocking);
+            comparisons.add(compared);
+            turns.addLast(turn.thenCompose(any -> compared.handle((agrees, failure) -> true)
+                    .completeOnTimeout(true, HOLD_LIMIT.toMillis(), TimeUnit.MILLISECONDS)));
         }
-        return CompletableFuture.allOf(workers.toArray(CompletableFuture<?>[]::new));
+        return CompletableFuture.allOf(comparisons.toArray(CompletableFuture<?>[]::new));
     }
 }

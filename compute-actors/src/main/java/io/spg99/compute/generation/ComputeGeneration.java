@@ -291,7 +291,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case PROBE_COMMITS -> probes.onEnded();
-            case PROBE, REPORT_PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE -> {}
+            case PROBE, REPORT_PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE, RESUME_BACKENDS -> {}
             case KEEP_SNAPSHOT -> standby.follower().usage().ifPresent(memory::onSampled);
             case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
@@ -322,10 +322,17 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         switch (step) {
             case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE, WRITE_LIMITS ->
                 onFatalStepFailed(step, reason);
-            case SAMPLE, MEASURE, PROBE_COMMITS, REPORT_PROBE -> {} // The next timer or request tries again.
+            case SAMPLE,
+                    MEASURE,
+                    PROBE_COMMITS,
+                    REPORT_PROBE,
+                    RESUME_BACKENDS -> {} // The next timer or request tries again.
             case POLL_REPLAY, KEEP_SNAPSHOT -> onUpkeepFailed(step, reason);
             case CHECKPOINT -> monitor.onCheckpointFailed();
-            case SET_MAX_WAL_SIZE -> monitor.onMaxWalSizeFailed();
+            case SET_MAX_WAL_SIZE -> {
+                server.resumeBackends();
+                monitor.onMaxWalSizeFailed();
+            }
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
             case POLL_JOBS -> jobs.onPollFailed();
@@ -541,6 +548,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void onLoginStepFailed(String reason) {
         if (state != ENDING) {
             deferredTasks.onLoginStepEnded();
+            server.resumeBackends();
             logins.onFailed(reason);
         }
     }

@@ -1,8 +1,10 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.role.ServerRoles;
+import io.spg99.storage.agent.StoppedBackends;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -83,6 +85,14 @@ final class GenerationServer {
 
     WriterAddress address() {
         return address.orElseThrow();
+    }
+
+    /** Call this when a step has failed whose backend may hold a lock that its repetition needs. */
+    void resumeBackends() {
+        if (context.canStart(Step.RESUME_BACKENDS)) {
+            Path socket = address().socket().orElseThrow();
+            context.steps().run(Step.RESUME_BACKENDS, () -> StoppedBackends.resume(socket));
+        }
     }
 
     /** Asks for PostgreSQL's fast shutdown, which writes a checkpoint. */

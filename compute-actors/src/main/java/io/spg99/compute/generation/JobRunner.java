@@ -130,6 +130,9 @@ final class JobRunner {
         if (!context.isServing()) {
             return;
         }
+        if (polled.state().isEmpty()) {
+            server.resumeBackends();
+        }
         runs.stream()
                 .filter(run -> JobSignals.hasSession(polled.files(), run.pid()))
                 .forEach(changingJobs::add);

@@ -35,6 +35,9 @@ final class LoginSync {
     /** Longer than a write to the catalog can take. A message between nodes can be lost. */
     private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
 
+    /** A repair that keeps failing must not keep the logins from the catalog. */
+    private static final int REPAIR_ATTEMPTS = 3;
+
     private final GenerationContext context;
     private final GenerationSpec spec;
     private final ComputeNode node;
@@ -46,7 +49,11 @@ final class LoginSync {
     /** Whether there may be something to send that the batch under way does not have. */
     private boolean changed;
 
-    private boolean repairWanted;
+    /** The attempts that are left to repair the owner's access; 0 if no repair is wanted. */
+    private int repairsLeft;
+
+    /** Whether the last read began with a repair. */
+    private boolean repairing;
 
     /** The batch that waits for the owner's answer, and its number. */
     private Optional<Batch> sent = Optional.empty();
@@ -76,7 +83,7 @@ final class LoginSync {
 
     /** The same, after restoring the access of an owner role that has locked itself out. */
     void repairAndSync() {
-        repairWanted = true;
+        repairsLeft = REPAIR_ATTEMPTS;
         sync();
     }
 
@@ -94,6 +101,9 @@ final class LoginSync {
     void onRead(Batch batch, boolean subscribed, List<String> subscriptions) {
         if (context.isEnding()) {
             return;
+        }
+        if (repairing) {
+            repairsLeft = 0;
         }
         if (batch.scope().equals(LoginScope.NONE)) {
             readIfIdle();
@@ -186,8 +196,9 @@ final class LoginSync {
 
     private void read() {
         Position from = position;
-        boolean repair = repairWanted;
-        repairWanted = false;
+        boolean repair = repairsLeft > 0;
+        repairing = repair;
+        repairsLeft -= repair ? 1 : 0;
         boolean workers = mayRunWorkers;
         WriterAddress address = server.address();
         ServerRoles roles = server.roles();

@@ -79,6 +79,7 @@ final class SlotSync {
     /** The timer repeats a round, and a consumer that still waits repeats its request. */
     void onFailed(Step step, String reason) {
         if (context.isServing()) {
+            server.resumeBackends();
             context.log()
                     .info(
                             "work for replication slots has failed and will be repeated: step={} reason={}",

@@ -50,6 +50,8 @@ enum Step {
     FETCH_OLDER_WAL,
     /** Gives the server changed limits. */
     WRITE_LIMITS,
+    /** Lets the agent's stopped backends continue, after a step has failed. */
+    RESUME_BACKENDS,
     /** Prepares the server for a clean stop. */
     SETTLE,
     /** Vacuums and analyzes while the database is idle. */

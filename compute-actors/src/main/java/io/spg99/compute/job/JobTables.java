@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.spg99.compute.log.ShownText;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
+import io.spg99.storage.agent.StoppedBackends;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -126,7 +127,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
         if (isOfPlatform(role)) {
             throw new IOException("pg_cron belongs to a role of the platform");
         }
-        return QuietSession.open(socket, database, role, "pg_cron scheduler", OPTIONS, AgentSession.WORK_LIMIT);
+        return QuietSession.open(socket, database, role, StoppedBackends.SCHEDULER, OPTIONS, AgentSession.WORK_LIMIT);
     }
 
     private static boolean isOfPlatform(String role) {

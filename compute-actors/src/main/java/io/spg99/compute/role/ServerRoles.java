@@ -7,6 +7,7 @@ import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRoles.Request;
 import io.spg99.compute.role.SharedRoles.Server;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.StoppedBackends;
 import io.spg99.storage.postgres.OsUser;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -44,6 +45,8 @@ public final class ServerRoles {
 
     /** A session can keep a role locked for any time. */
     private static final String OPTIONS = "-c lock_timeout=1s";
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private final Optional<RoleCatalog> catalog;
     private final Server server;
@@ -166,17 +169,14 @@ public final class ServerRoles {
 
     /** Returns true if the server agrees with the catalog now. Blocks. */
     boolean syncQuietly(Request request) {
-        Optional<Path> accepting;
-        synchronized (this) {
-            accepting = socket;
-        }
+        Optional<Path> accepting = socket();
         if (accepting.isEmpty()) {
             return false;
         }
         try (Connection agent = AgentSession.open(accepting.get(), AgentSession.DATABASE, OPTIONS, ANSWER_LIMIT)) {
             return sync(agent, request);
         } catch (IOException | SQLException e) {
-            logFailure(e);
+            onFailure(e);
             return false;
         }
     }
@@ -249,7 +249,7 @@ public final class ServerRoles {
             return true;
         } catch (SQLException e) {
             setOutdated(true);
-            logFailure(e);
+            onFailure(e);
             if (!agent.isClosed() && !agent.getAutoCommit()) {
                 agent.rollback();
                 agent.setAutoCommit(true);
@@ -297,8 +297,15 @@ public final class ServerRoles {
         sharing = Optional.of(now);
     }
 
+    private synchronized Optional<Path> socket() {
+        return socket;
+    }
+
     /** PostgreSQL's details can quote a row with a password, so only the SQLSTATE is logged. */
-    private void logFailure(Exception failure) {
+    private void onFailure(Exception failure) {
+        if (failure instanceof SQLException refused && LOCK_NOT_AVAILABLE.equals(refused.getSQLState())) {
+            socket().ifPresent(StoppedBackends::resume);
+        }
         LOG.info(
                 "cannot apply the shared roles yet: database={} reason={}",
                 server.databaseId(),

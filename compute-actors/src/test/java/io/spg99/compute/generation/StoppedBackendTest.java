@@ -3,6 +3,8 @@ package io.spg99.compute.generation;
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.generation.GenerationEvent.Logins;
 import io.spg99.storage.agent.AgentSession;
@@ -70,6 +72,21 @@ class StoppedBackendTest {
             saveLoginsUntil(batch ->
                     batch.logins().stream().anyMatch(login -> login.role().equals("clerk")));
             change.get();
+        }
+    }
+
+    @Test
+    void givenABackendThatHasTheLockOfTheSlots_thenANewSlotIsStoredAllTheSame() throws Exception {
+        try (Connection earlier = AgentSession.open(socket, HANG)) {
+            run(earlier, "SELECT pg_advisory_lock(hashtext('STORE'))");
+            stop(ask(earlier, "SELECT pg_backend_pid()"));
+        }
+
+        try (Connection owner = database.connect(writer);
+                Connection agent = AgentSession.open(socket, HANG)) {
+            owner.setNetworkTimeout(Runnable::run, HANG_MILLIS);
+            run(owner, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+            assertEquals("feed", ask(agent, "SELECT string_agg(name, ' ') FROM spg99_slots.slot"));
         }
     }
 

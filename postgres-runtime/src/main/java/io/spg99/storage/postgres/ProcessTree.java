@@ -1,5 +1,7 @@
 package io.spg99.storage.postgres;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,6 +30,22 @@ public final class ProcessTree {
                     .flatMap(ProcessHandle::children)
                     .map(ProcessHandle::pid)
                     .toList();
+        }
+    }
+
+    /** Sends SIGCONT to a process of PostgreSQL that a signal has stopped. Returns false for any other process. */
+    public static boolean continueIfStopped(long pid) {
+        Path process = Path.of("/proc", Long.toString(pid));
+        try {
+            boolean stopped = Files.readString(process.resolve("status"), ISO_8859_1)
+                            .contains("\nState:\tT")
+                    && Files.readString(process.resolve("cmdline"), ISO_8859_1).startsWith("postgres:");
+            if (stopped) {
+                Signals.send("CONT", pid);
+            }
+            return stopped;
+        } catch (IOException ended) {
+            return false;
         }
     }
 

@@ -69,7 +69,8 @@ final class DemoDatabase {
     static void train(
             String url, String key, Credentials login, String gateway, String tenant, String database, int rounds)
             throws IOException {
-        String jdbcUrl = "jdbc:postgresql://" + gateway + "/" + database + "?sslmode=require";
+        String jdbcUrl =
+                "jdbc:postgresql://" + gateway + "/" + database + "?sslmode=require&socketTimeout=" + LIMIT.toSeconds();
         try (HttpClient http = HttpClient.newHttpClient()) {
             DemoDatabase demo = new DemoDatabase(http, url, key);
             String path = "/v2/tenants/" + tenant + "/dbs/" + database;

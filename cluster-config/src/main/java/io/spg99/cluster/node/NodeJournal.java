@@ -9,6 +9,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.database.Database;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -69,8 +71,11 @@ final class NodeJournal {
      * @param earlier the journal of an earlier version; it is imported first, but never into an external server
      */
     void prepare(Optional<CarryOver> earlier, PostgresBinaries binaries) throws IOException, SQLException {
-        try (Connection connection =
-                DriverManager.getConnection(address.jdbcUrl(), address.user(), address.password())) {
+        Properties login = new Properties();
+        login.setProperty("user", address.user());
+        login.setProperty("password", address.password());
+        login.setProperty("socketTimeout", String.valueOf(AgentSession.WORK_LIMIT.toSeconds()));
+        try (Connection connection = DriverManager.getConnection(address.jdbcUrl(), login)) {
             if (inSystemDatabase && earlier.isPresent()) {
                 earlier.get().into(connection, binaries);
             }

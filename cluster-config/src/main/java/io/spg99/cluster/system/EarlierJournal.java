@@ -62,7 +62,9 @@ record EarlierJournal(PostgresProcess server, Connection connection) implements 
             return new EarlierJournal(
                     server,
                     DriverManager.getConnection(
-                            "jdbc:postgresql://127.0.0.1:" + port + "/postgres?sslmode=disable", USER, password));
+                            "jdbc:postgresql://127.0.0.1:" + port + "/postgres?sslmode=disable&socketTimeout=600",
+                            USER,
+                            password));
         } catch (ExecutionException | TimeoutException | SQLException | InterruptedException e) {
             server.kill();
             throw new IOException("the old journal's PostgreSQL did not start: " + server.lastError(), e);

@@ -84,7 +84,9 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
     public JournalAddress address() {
         return new JournalAddress(
                 "jdbc:postgresql://localhost/" + SystemDatabase.NAME
-                        + "?sslmode=disable&gssEncMode=disable&assumeMinServerVersion=17&ApplicationName=spg99-node&socketFactory="
+                        // A backend that waits for a lock ends with its connection, so repeated writes do not pile up.
+                        + "?options=-c%20client_connection_check_interval%3D1000"
+                        + "&sslmode=disable&gssEncMode=disable&assumeMinServerVersion=17&ApplicationName=spg99-node&socketFactory="
                         + SystemSockets.class.getName() + "&socketFactoryArg=" + id + "&authenticationPluginClassName="
                         + SystemPassword.class.getName(),
                 SystemDatabase.NAME,

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.lifecycle.catalog.PatientDataSource;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
@@ -163,6 +165,21 @@ class PatientJournalTest {
                         .persistent()
                         .payload());
         assertEquals(new JournalProtocol.RecoverySuccess(events + 1), answer());
+    }
+
+    /** Without a limit, a backend that hangs would keep its write, and a thread of the journal, for ever. */
+    @Test
+    void givenAUrlWithoutALimit_thenTheConnectionsHaveOne_andALimitInTheUrlHolds() throws SQLException {
+        assertEquals(30_000, limitMillis(postgres.url()));
+        assertEquals(300_000, limitMillis(postgres.url() + "&socketTimeout=300"));
+    }
+
+    private static int limitMillis(String url) throws SQLException {
+        PatientDataSource source = new PatientDataSource();
+        source.setUrl(url);
+        try (Connection connection = source.getConnection(TestJournal.USER, "")) {
+            return connection.getNetworkTimeout();
+        }
     }
 
     @Test

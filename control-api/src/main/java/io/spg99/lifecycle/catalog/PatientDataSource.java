@@ -24,6 +24,9 @@ public final class PatientDataSource extends PGSimpleDataSource {
     /** The pool tries again after that: it only bounds the wait of one thread, which the pool has for this purpose. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
+    /** The limit of the login and of each answer, unless the URL has one. */
+    private static final int ANSWER_LIMIT_SECONDS = 30;
+
     private static final Duration PAUSE = Duration.ofMillis(50);
 
     /** True if the server is away, starts, stops, or went while it was asked: the same may work in a moment. */
@@ -45,6 +48,9 @@ public final class PatientDataSource extends PGSimpleDataSource {
 
     @Override
     public Connection getConnection(@Nullable String user, @Nullable String password) throws SQLException {
+        if (getSocketTimeout() == 0) {
+            setSocketTimeout(ANSWER_LIMIT_SECONDS);
+        }
         Instant end = SteadyClock.CLOCK.instant().plus(LIMIT);
         while (true) {
             try {

@@ -56,7 +56,6 @@ final class Sql implements AutoCloseable {
         // Otherwise the pool reads this from its first connection. If that one is cut, all others get a wrong value.
         config.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         config.addDataSourceProperty("applicationName", "spg99-catalog");
-        config.addDataSourceProperty("socketTimeout", "30");
         connections = new HikariDataSource(config);
         AtomicInteger number = new AtomicInteger();
         threads = new ThreadPoolExecutor(

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.spg99.compute.source.SourcePolicy.Purpose;
 import io.spg99.compute.source.SourcePolicy.Source;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.socket.ChannelLimit;
 import io.spg99.storage.socket.UnixSocket;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -88,7 +90,11 @@ public final class SourceService implements AutoCloseable {
 
     private void serve(SocketChannel channel) {
         try (channel) {
-            String question = new String(Channels.newInputStream(channel).readNBytes(MAX_QUESTION_BYTES), UTF_8);
+            byte[] asked = ChannelLimit.call(
+                    channel,
+                    AgentSession.ANSWER_LIMIT,
+                    () -> Channels.newInputStream(channel).readNBytes(MAX_QUESTION_BYTES));
+            String question = new String(asked, UTF_8);
             Channels.newOutputStream(channel).write((answer(question) + '\0').getBytes(UTF_8));
         } catch (IOException | RuntimeException e) {
             LOG.info(

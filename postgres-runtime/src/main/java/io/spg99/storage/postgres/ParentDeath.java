@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,9 @@ final class ParentDeath {
     /** The thread that stays. */
     static final ScheduledExecutorService SPAWNER = Executors.newSingleThreadScheduledExecutor(
             task -> Thread.ofPlatform().name("postgres-spawner").daemon().unstarted(task));
+
+    /** A start takes milliseconds, unless the disk of a program hangs. */
+    private static final Duration START_LIMIT = Duration.ofMinutes(2);
 
     private ParentDeath() {}
 
@@ -60,11 +65,14 @@ final class ParentDeath {
                 },
                 SPAWNER);
         try {
-            return started.get();
+            return started.get(START_LIMIT.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             started.thenAccept(Process::destroy);
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while a program was started", e);
+        } catch (TimeoutException e) {
+            started.thenAccept(Process::destroy);
+            throw new IOException("a program did not start in time: limit=" + START_LIMIT, e);
         } catch (ExecutionException e) {
             throw new IOException("a program could not be started: " + e.getCause(), e.getCause());
         }

@@ -74,13 +74,13 @@ public final class Programs {
             FutureTask<byte[]> output =
                     new FutureTask<>(() -> process.getInputStream().readAllBytes());
             Thread.ofVirtual().start(output);
-            try (OutputStream stdin = process.getOutputStream()) {
-                stdin.write(input.getBytes(StandardCharsets.UTF_8));
-            } catch (IOException e) {
-                LOG.debug("program ended before it had read its input, its output says why: program={}", command, e);
-            }
+            Thread.ofPlatform().daemon().name("program-input").start(() -> feed(process, input));
+            long end = System.nanoTime() + deadline.toNanos();
             byte[] text = output.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
-            int status = process.waitFor();
+            if (!process.waitFor(end - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                throw new TimeoutException("the program has closed its output, but still runs");
+            }
+            int status = process.exitValue();
             String words = new String(text, StandardCharsets.UTF_8);
             if (status != 0) {
                 throw new IOException("program failed: program=" + command + " status=" + status + " output=" + words);
@@ -95,6 +95,15 @@ public final class Programs {
             throw new IOException("output could not be read: program=" + command, e.getCause());
         } finally {
             process.destroyForcibly();
+        }
+    }
+
+    /** Blocks while the program reads nothing, until it ends or is killed. */
+    private static void feed(Process process, String input) {
+        try (OutputStream stdin = process.getOutputStream()) {
+            stdin.write(input.getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            LOG.debug("program ended before it had read its input, its output says why: pid={}", process.pid(), e);
         }
     }
 }

@@ -1,6 +1,10 @@
 package io.spg99.storage.postgres;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -8,6 +12,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,6 +53,17 @@ class ProgramsTest {
             caller.destroyForcibly();
         }
         await("it has ended").until(() -> !sleeps(program));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"exec sleep 620", "exec sleep 620 <&- >&- 2>&-"})
+    void givenAProgramThatReadsNoInputOrClosesItsOutput_thenItsDeadlineHolds(String script) {
+        String input = "x".repeat(1 << 20);
+        Executable run = () -> Programs.run(
+                List.of("/bin/sh", "-c", script), PostgresProcess.environment(), input, Duration.ofMillis(300));
+
+        IOException failure = assertTimeoutPreemptively(HANG, () -> assertThrows(IOException.class, run));
+        assertInstanceOf(TimeoutException.class, failure.getCause());
     }
 
     /** Not while it is still {@code setpriv}, and not as a zombie. */

@@ -6,6 +6,8 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -222,6 +224,25 @@ class ArchitectureTest {
             .resideOutsideOfPackage(Database.class.getPackageName() + "..")
             .should()
             .dependOnClassesThat(ActorCode.DATABASE_PARTS);
+
+    @ArchTest
+    static void every_wait_of_a_node_has_a_limit(JavaClasses all) {
+        String[] ofNode = MODULES.stream()
+                .filter(module -> MavenModule.words(NODE).anyMatch(module.name()::equals))
+                .flatMap(module -> module.packages().stream())
+                .toArray(String[]::new);
+        Set<String> found = UnlimitedWaits.in(all.that(resideInAnyPackage(ofNode)));
+        Set<String> right = UnlimitedWaits.right();
+        assertAll(
+                () -> assertEquals(
+                        List.of(),
+                        found.stream().filter(call -> !right.contains(call)).toList(),
+                        "give these calls a limit, or a reason in UnlimitedWaits"),
+                () -> assertEquals(
+                        List.of(),
+                        right.stream().filter(call -> !found.contains(call)).toList(),
+                        "remove these from UnlimitedWaits"));
+    }
 
     @ArchTest
     static void actors_do_not_wait(JavaClasses all) {

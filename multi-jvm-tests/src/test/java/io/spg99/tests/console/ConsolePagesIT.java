@@ -311,6 +311,36 @@ class ConsolePagesIT {
     }
 
     @Test
+    void givenCommitsThatWait_thenTheNoticeAndTheDatabasesPageNameTheCause() {
+        String path = "/v2/tenants/demo/dbs/app";
+        ObjectNode database = (ObjectNode) dev.api().get(path).body();
+        database.put("state", "ready").put("last_error", NASTY);
+        List<?> problems = List.of(Map.of(
+                "kind",
+                "database",
+                "cause",
+                "commits_wait",
+                "node",
+                "db1",
+                "message",
+                "database " + database.path("id").asText(),
+                "fix",
+                "fix it",
+                "since",
+                "2026-01-02T03:04:05Z"));
+        page("#/databases");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.give(path, database);
+            answers.give("/v2/health", Map.of("status", "degraded", "roles", Map.of(), "problems", problems));
+            browser.see(".banner[data-status=degraded]", "Commits are waiting: db1");
+            page("#/databases/demo/app");
+            browser.see("[data-last-error]", "Commits are waiting: " + NASTY);
+            check();
+        }
+        assertEquals(List.of(), browser.complaints());
+    }
+
+    @Test
     void givenALostMachine_whenTheOperatorFollowsTheNotice_thenThePageNamesItAndOffersDrainAndRemove() {
         String since = "2026-01-02T03:04:05Z";
         List<?> problems = List.of(

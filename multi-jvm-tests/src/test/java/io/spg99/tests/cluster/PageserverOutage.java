@@ -7,13 +7,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.wal.TimelineId;
-import io.spg99.tests.FirstColumn;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.HttpProbe;
 import io.spg99.tests.process.Metrics;
 import java.io.IOException;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -42,20 +40,14 @@ final class PageserverOutage {
 
     void survive() throws Exception {
         assumeTrue(cluster.hasBucket(), "minio is not installed, and a directory has no page service");
-        createApartFromItsPageserver();
-        JsonNode login = cluster.dsn().json();
-        ColdTables cold = new ColdTables(
-                cluster.jdbcUrl(database, writer),
-                login.path("user").asText(),
-                login.path("password").asText());
-        cold.create();
-        cluster.api(1).stop(ThreeMachines.TENANT, database);
-        cluster.api(1).awaitSnapshot(ThreeMachines.TENANT, database, Limits.HANG);
-        try (Ledger ledger = cluster.ledger(database, writer)) {
+        // The system database stays out of the faults, because a login would wait for it until the cluster notices
+        // them.
+        int gateway = cluster.systemDatabasesMachine();
+        ColdTables cold = wakeApartFromItsPageserver(gateway);
+        try (Ledger ledger = cluster.ledger(database, gateway)) {
             ledger.createTable();
             ledger.start(2);
             ledger.awaitProgress(10);
-            assertEquals(writer, cluster.writersMachine(1, database));
 
             readDuring(cold, ledger, cluster::freeze, cluster::thaw);
             readDuring(cold, ledger, cluster::cut, cluster::heal);
@@ -68,9 +60,9 @@ final class PageserverOutage {
         cluster.purge(database);
     }
 
-    /** The system database stays out of the faults, because a login would wait for it until the cluster notices them. */
-    private void createApartFromItsPageserver() throws IOException, SQLException {
-        int system = cluster.systemDatabasesMachine();
+    /** A sleeping database may move, so its writer's machine is known only after the wake. */
+    private ColdTables wakeApartFromItsPageserver(int gateway) throws SQLException {
+        JsonNode login = cluster.dsn().json();
         for (int attempt = 1; ; attempt++) {
             database = "pages" + attempt;
             cluster.createDatabase(database);
@@ -79,13 +71,18 @@ final class PageserverOutage {
                     .path("timeline_id")
                     .asText());
             pageserver = Collections.max(ThreeMachines.ALL, Comparator.comparingLong(one -> rank(one, timeline)));
-            if (pageserver != system) {
-                try (Connection client = cluster.connect(database, 1)) {
-                    assertEquals(1, FirstColumn.number(client, "SELECT 1"));
-                    writer = cluster.writersMachine(1, database);
-                }
+            if (pageserver != gateway) {
+                ColdTables cold = new ColdTables(
+                        cluster.jdbcUrl(database, gateway),
+                        login.path("user").asText(),
+                        login.path("password").asText());
+                cold.create();
+                cluster.api(1).stop(ThreeMachines.TENANT, database);
+                cluster.api(1).awaitSnapshot(ThreeMachines.TENANT, database, Limits.HANG);
+                cold.readNext();
+                writer = cluster.writersMachine(1, database);
                 if (writer != pageserver) {
-                    return;
+                    return cold;
                 }
             }
             cluster.purge(database);

@@ -64,6 +64,7 @@ final class HealthChecks {
 
     private volatile Optional<String> unfit = Optional.empty();
     private volatile List<Fault> lastFaults = List.of();
+    private volatile boolean started;
     private volatile boolean hangs;
     private volatile boolean canWriteWal = true;
 
@@ -94,7 +95,7 @@ final class HealthChecks {
         SelfCheck.Subject subject = subject(limits);
         SelfCheck check = new SelfCheck(subject, limits, node.resources().meters(), this::noticedFaults);
         ActorRef<HealthReporter.Message> reporter =
-                node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
+                node.spawn(HealthReporter.create(check::othersUseObjectStorage, () -> !started), "health-reporter");
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
         check.start(
                 result -> {
@@ -175,6 +176,7 @@ final class HealthChecks {
     }
 
     void onStarted() {
+        started = true;
         cluster.ifPresent(ClusterHealth::onStarted);
     }
 

@@ -13,6 +13,7 @@ import io.spg99.cluster.health.HealthReporter;
 import io.spg99.cluster.health.NodeReport;
 import io.spg99.cluster.health.NodeReport.Storage;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.Health.Kind;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -116,5 +117,47 @@ class HealthReportsTest {
         members.set(Set.of(1L));
         Awaitility.await("the end of the problem").until(() -> health.problems().isEmpty());
         assertEquals(List.of(), List.copyOf(meters.find("spg99.health.problems").gauges()));
+    }
+
+    @Test
+    void givenANodeThatWasRemovedAndJoinsAgain_thenItIsAProblemUntilItHasStarted() {
+        ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
+        ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry());
+        List<ClusterNode> nodes =
+                List.of(new ClusterNode("db2", "db2:1", List.of("gateway"), "1", "up", Instant.EPOCH, false, null));
+        AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(2L));
+        AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+        Supplier<ClusterView> view = () -> {
+            now.updateAndGet(time -> time.plusSeconds(2));
+            return new ClusterView(nodes, members.get(), Map.of(), List.of(), Set.of(), Set.of());
+        };
+        control.systemActorOf(
+                HealthCollector.create(new HealthCollector.Ports(view, health, 100, now::get)),
+                "collector",
+                Props.empty());
+        AtomicBoolean starting = new AtomicBoolean(true);
+        ActorRef<HealthReporter.Message> reporter =
+                control.systemActorOf(HealthReporter.create(() -> {}, starting::get), "reporter", Props.empty());
+        Supplier<List<String>> problems = () -> {
+            reporter.tell(examined(2, Storage.OK));
+            return health.problems().stream()
+                    .filter(problem -> problem.kind() == Kind.MEMBER)
+                    .map(problem -> problem.message())
+                    .toList();
+        };
+        Awaitility.await("its first report")
+                .until(() ->
+                        problems.get().isEmpty() && !health.figures().nodes().isEmpty());
+
+        members.set(Set.of());
+        Awaitility.await("the end of its run")
+                .until(() -> health.figures().nodes().isEmpty());
+        members.set(Set.of(2L));
+        Awaitility.await("the problem")
+                .untilAsserted(() -> assertEquals(
+                        List.of("node db2 has joined again, but has not finished its start"), problems.get()));
+
+        starting.set(false);
+        Awaitility.await("its end").untilAsserted(() -> assertEquals(List.of(), problems.get()));
     }
 }

@@ -101,8 +101,12 @@ final class Diagnosis {
     }
 
     /** A drained node is meant to be stopped. One that only runs PostgreSQL servers for others may come and go. */
+    static boolean isNeeded(ClusterNode node) {
+        return !node.drained() && !node.roles().equals(List.of("generation"));
+    }
+
     private static Optional<Fault> memberFault(ClusterNode node) {
-        if (!isAbsent(node) || node.drained() || node.roles().equals(List.of("generation"))) {
+        if (!isAbsent(node) || !isNeeded(node)) {
             return Optional.empty();
         }
         return Optional.of(new Fault(

@@ -31,8 +31,11 @@ public final class HealthCollector {
 
     public sealed interface Message {}
 
-    /** @param replyTo gets an answer only if its node cannot read object storage while another node can */
-    record Report(NodeReport report, ActorRef<HealthReporter.OthersUseObjectStorage> replyTo)
+    /**
+     * @param replyTo  gets an answer only if its node cannot read object storage while another node can
+     * @param starting whether some roles of the node are not running yet; an earlier release does not send it
+     */
+    record Report(NodeReport report, ActorRef<HealthReporter.OthersUseObjectStorage> replyTo, boolean starting)
             implements Message, HealthMessage {}
 
     private enum Tick implements Message {
@@ -51,6 +54,7 @@ public final class HealthCollector {
             Map<String, String> homes,
             boolean storageWorks,
             RoomFaults room,
+            ReturningNodes returning,
             ProblemHistory history) {}
 
     private final ActorContext<Message> context;
@@ -69,7 +73,8 @@ public final class HealthCollector {
                     .tell(Receptionist.register(KEY, context.getSelf().narrow()));
             timers.startTimerWithFixedDelay(Tick.INSTANCE, INTERVAL);
             return new HealthCollector(context, ports)
-                    .in(new State(Map.of(), Map.of(), false, RoomFaults.NONE, ProblemHistory.EMPTY));
+                    .in(new State(
+                            Map.of(), Map.of(), false, RoomFaults.NONE, ReturningNodes.NONE, ProblemHistory.EMPTY));
         }));
         return Behaviors.supervise(collecting).onFailure(SupervisorStrategy.restart());
     }
@@ -90,16 +95,28 @@ public final class HealthCollector {
         Map<Long, Received> reports = new HashMap<>(state.reports());
         reports.put(
                 report.member(), new Received(report, ports.clock().instant().truncatedTo(ChronoUnit.MILLIS)));
-        return new State(Map.copyOf(reports), state.homes(), state.storageWorks(), state.room(), state.history());
+        ReturningNodes returning =
+                message.starting() ? state.returning() : state.returning().started(report.name());
+        return new State(
+                Map.copyOf(reports), state.homes(), state.storageWorks(), state.room(), returning, state.history());
     }
 
     private State onTick(State state) {
         Instant now = ports.clock().instant();
         ClusterView view = ports.view().get();
         Map<Long, Received> reports = new HashMap<>(state.reports());
+        ReturningNodes returning = state.returning()
+                .next(
+                        view.nodes(),
+                        reports.values().stream()
+                                .map(Received::report)
+                                .filter(report -> !view.members().contains(report.member()))
+                                .map(NodeReport::name));
         reports.keySet().retainAll(view.members());
         Diagnosis diagnosis = new Diagnosis(view, List.copyOf(reports.values()), state.homes(), ports.lagLimit(), now);
         List<Fault> faults = new ArrayList<>(diagnosis.faults());
+        // Of two faults of one node the first counts, so a node that is absent is called that.
+        faults.addAll(returning.faults(view.nodes()));
         if (ports.result().isStarting(now)) {
             faults.removeIf(ProblemHistory::isTransient);
         }
@@ -116,6 +133,11 @@ public final class HealthCollector {
         history.logChanges(state.history(), context.getLog());
         ports.result().publish(history.problems(), figures, view.nodes());
         return new State(
-                Map.copyOf(reports), diagnosis.homes(), diagnosis.objectStorageWorksSomewhere(), room, history);
+                Map.copyOf(reports),
+                diagnosis.homes(),
+                diagnosis.objectStorageWorksSomewhere(),
+                room,
+                returning,
+                history);
     }
 }

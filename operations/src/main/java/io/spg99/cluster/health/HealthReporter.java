@@ -2,6 +2,7 @@ package io.spg99.cluster.health;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -29,20 +30,27 @@ public final class HealthReporter {
 
     private final ActorContext<Message> context;
     private final Runnable othersUseObjectStorage;
+    private final BooleanSupplier starting;
 
-    private HealthReporter(ActorContext<Message> context, Runnable othersUseObjectStorage) {
+    private HealthReporter(ActorContext<Message> context, Runnable othersUseObjectStorage, BooleanSupplier starting) {
+        this.starting = starting;
         this.context = context;
         this.othersUseObjectStorage = othersUseObjectStorage;
     }
 
     /** @param othersUseObjectStorage is run for each such answer of a collector; it must not block */
     public static Behavior<Message> create(Runnable othersUseObjectStorage) {
+        return create(othersUseObjectStorage, () -> false);
+    }
+
+    /** @param starting tells, without blocking, whether some roles of the node are not running yet */
+    public static Behavior<Message> create(Runnable othersUseObjectStorage, BooleanSupplier starting) {
         return Behaviors.setup(context -> {
             ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                     Receptionist.Listing.class,
                     listing -> new Collectors(Set.copyOf(listing.getServiceInstances(HealthCollector.KEY))));
             context.getSystem().receptionist().tell(Receptionist.subscribe(HealthCollector.KEY, listings));
-            return new HealthReporter(context, othersUseObjectStorage).with(Set.of(), Optional.empty());
+            return new HealthReporter(context, othersUseObjectStorage, starting).with(Set.of(), Optional.empty());
         });
     }
 
@@ -66,7 +74,7 @@ public final class HealthReporter {
 
     private Behavior<Message> send(Set<ActorRef<HealthCollector.Report>> collectors, Optional<NodeReport> latest) {
         latest.map(report ->
-                        new HealthCollector.Report(report, context.getSelf().narrow()))
+                        new HealthCollector.Report(report, context.getSelf().narrow(), starting.getAsBoolean()))
                 .ifPresent(report -> collectors.forEach(collector -> collector.tell(report)));
         return with(collectors, latest);
     }

@@ -302,9 +302,12 @@ final class ThreeMachines implements AutoCloseable {
     /** Starts the node with an empty file system over one of its directories. The file system ends with the node. */
     void startWithOwnDisk(int machine, Path directory) throws IOException {
         Files.createDirectories(directory);
-        start(
-                machine,
-                "unshare --mount sh -c 'mount -t tmpfs -o size=512m tmpfs %s && exec %s'".formatted(directory, START));
+        startAfter(machine, "mount -t tmpfs -o size=512m tmpfs " + directory);
+    }
+
+    /** Starts the node after commands whose mounts only the node sees. */
+    void startAfter(int machine, String mounts) throws IOException {
+        start(machine, "unshare --mount sh -c '%s && exec %s'".formatted(mounts, START));
     }
 
     Path seenByNode(int machine, Path directory) {

@@ -12,6 +12,7 @@ import io.spg99.tests.InstalledTools;
 import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * An operator's work on the three machines of the manual. Starts of nodes are expensive, so all steps use one cluster.
@@ -111,6 +114,34 @@ class ThreeMachinesIT {
     void whenTheClusterIsUpgradedFromFormatThreeAndGetsASecondGroup_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatThree(), "upgraded");
         new SecondGroup(cluster).addUseAndRemove();
+    }
+
+    @Test
+    @Order(5)
+    void whenAWritersDiskIsFrozen_thenAWriterOnAnotherMachineCommits() throws Exception {
+        try (StuckWriters writers = new StuckWriters(cluster)) {
+            writers.freezeDisk();
+        }
+    }
+
+    @Test
+    @Order(5)
+    void whenAWritersPortIsCutFromBothOtherMachines_thenItsStandbyTakesOver() throws Exception {
+        try (StuckWriters writers = new StuckWriters(cluster)) {
+            writers.cut(CutLink.PORT_FROM_BOTH_MACHINES, true);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(CutLink.class)
+    @LongRunning
+    @Order(5)
+    void whenALinkOfAWriterIsCut_thenCommitsContinueOrTheCauseIsShown(CutLink link) throws Exception {
+        for (boolean standby : Rounds.all() ? List.of(false, true) : List.of(false)) {
+            try (StuckWriters writers = new StuckWriters(cluster)) {
+                writers.cut(link, standby);
+            }
+        }
     }
 
     @Test

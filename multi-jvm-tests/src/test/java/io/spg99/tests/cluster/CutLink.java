@@ -7,7 +7,9 @@ enum CutLink {
     PORT_FROM_BOTH_MACHINES,
     PORT_FROM_ONE_MACHINE,
     PAGESERVER,
-    LARGE_PACKETS;
+    LARGE_PACKETS,
+    /** The other machine receives nothing from the writer's, which still receives everything. */
+    ONE_WAY;
 
     /** @param other the machine that a cut between two machines affects */
     void cut(ThreeMachines cluster, int writer, String port, int other) throws IOException, InterruptedException {
@@ -23,6 +25,7 @@ enum CutLink {
                     drop(cluster, machine, machine == writer ? large : large + " " + fromWriter);
                 }
             }
+            case ONE_WAY -> drop(cluster, other, fromWriter);
         }
     }
 
@@ -32,6 +35,7 @@ enum CutLink {
             case PORT_FROM_BOTH_MACHINES, PAGESERVER -> false;
             case PORT_FROM_ONE_MACHINE -> gateway == other;
             case LARGE_PACKETS -> gateway == writer;
+            case ONE_WAY -> gateway == writer || gateway == other;
         };
     }
 

@@ -2,6 +2,8 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.GenerationEvent.Probed;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.postgres.ProcessTree;
+import java.util.List;
 import java.util.Optional;
 
 /** Runs one {@link CommitProbe} at a time for the owner of a serving generation, and tells it how far that has come. */
@@ -12,6 +14,9 @@ final class CommitProbes {
 
     /** The probe that is running, or the last one. */
     private Optional<CommitProbe> probe = Optional.empty();
+
+    /** The server's processes from before that probe's login. Their work says nothing about why a login takes long. */
+    private volatile List<Long> earlier = List.of();
 
     CommitProbes(GenerationContext context, GenerationServer server) {
         this.context = context;
@@ -25,7 +30,11 @@ final class CommitProbes {
                     server.address().socket().orElseThrow(),
                     context.spec().base().segmentSize());
             probe = Optional.of(next);
-            context.steps().run(Step.PROBE_COMMITS, Follower.THREADS, next::run);
+            server.process()
+                    .ifPresent(process -> context.steps().run(Step.PROBE_COMMITS, Follower.THREADS, () -> {
+                        earlier = ProcessTree.children(process.pid());
+                        next.run();
+                    }));
         } else if (context.canStart(Step.REPORT_PROBE)) {
             server.process().ifPresent(process -> report(probe.orElseThrow(), process));
         }
@@ -33,16 +42,16 @@ final class CommitProbes {
 
     private void report(CommitProbe running, PostgresProcess process) {
         GenerationSpec spec = context.spec();
-        context.steps()
-                .run(
-                        Step.REPORT_PROBE,
-                        Follower.THREADS,
-                        () -> context.owner()
-                                .tell(new Probed(
-                                        spec.generation(),
-                                        running.stage(),
-                                        ServerUsage.wantsCpu(process.pid()),
-                                        context.node().files().waitsForBlocks(spec))));
+        context.steps().run(Step.REPORT_PROBE, Follower.THREADS, () -> {
+            Probed.Stage stage = running.stage();
+            boolean wantsCpu = ServerUsage.wantsCpu(process.pid(), stage == Probed.Stage.LOGIN ? earlier : List.of());
+            context.owner()
+                    .tell(new Probed(
+                            spec.generation(),
+                            stage,
+                            wantsCpu,
+                            context.node().files().waitsForBlocks(spec)));
+        });
     }
 
     void onEnded() {

@@ -105,7 +105,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * Answers {@link GenerationCommand.Probe}.
      *
      * @param stage          what the probe is waiting for
-     * @param wantsCpu       whether a process of the server is running or waits for a CPU
+     * @param wantsCpu       whether a process that the probe may be waiting for is running or waits for a CPU
      * @param waitsForBlocks whether a process waits for the Pageserver or object storage
      */
     record Probed(int generation, Stage stage, boolean wantsCpu, boolean waitsForBlocks) implements GenerationEvent {

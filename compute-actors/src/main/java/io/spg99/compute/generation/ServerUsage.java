@@ -91,8 +91,10 @@ record ServerUsage(Duration cpu, long memory) {
     }
 
     /** Returns true if the process or one of its children is running or waits for a CPU. */
-    static boolean wantsCpu(long pid) throws IOException {
-        return Stream.concat(Stream.of(pid), ProcessTree.children(pid).stream()).anyMatch(ServerUsage::isRunnable);
+    static boolean wantsCpu(long pid, List<Long> ignored) throws IOException {
+        return Stream.concat(Stream.of(pid), ProcessTree.children(pid).stream())
+                .filter(process -> !ignored.contains(process))
+                .anyMatch(ServerUsage::isRunnable);
     }
 
     private static boolean isRunnable(long pid) {

@@ -168,6 +168,30 @@ class CommitProbeTest {
     }
 
     @Test
+    void givenABusyQuery_thenItDoesNotExcuseALoginThatHangs() throws Exception {
+        Connection busy = database.connect(writer);
+        Thread.startVirtualThread(() -> {
+            try (busy;
+                    Statement statement = busy.createStatement()) {
+                statement.execute("DO $$ BEGIN LOOP END LOOP; END $$");
+            } catch (SQLException endOfTheServer) {
+                // The query has no other end.
+            }
+        });
+        await().until(() -> value("SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'DO $$ BEGIN LOOP%'")
+                .equals("1"));
+        String postmaster = TestDatabase.postmaster(pgdata()).orElseThrow().toString();
+        signal("STOP", postmaster);
+
+        await().until(() -> {
+            generation.actor.tell(GenerationCommand.Probe.INSTANCE);
+            generation.actor.tell(GenerationCommand.Probe.INSTANCE);
+            return TestDatabase.next(generation.owner).equals(new Probed(2, Stage.LOGIN, false, false));
+        });
+        signal("CONT", postmaster);
+    }
+
+    @Test
     void theEndOfTheRecordsIsBeforeTheHeaderOfAnEmptyPage() {
         long segment = 1 << 20;
         Map.of(segment + 40, segment, 8192L + 24, 8192L, 8192L + 40, 8192L + 40, 5000L, 5000L)

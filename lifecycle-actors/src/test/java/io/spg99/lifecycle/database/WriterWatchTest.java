@@ -103,10 +103,8 @@ class WriterWatchTest {
     @Test
     void givenBusyClients_thenTheWriterIsProbedOnceItsCommitsHaveStopped() {
         world.renew(1, 0);
-        for (int second = 1; second <= 6; second++) {
-            seconds(1);
-            advanced(END.plus(second));
-        }
+        seconds(1);
+        advanced(END.plus(1));
         seconds(2);
         assertEquals(List.of(), world.probed);
 
@@ -116,6 +114,17 @@ class WriterWatchTest {
         passes();
         world.renew(1, 1);
         seconds(12);
+        assertEquals(List.of(2), world.probed);
+    }
+
+    @Test
+    void givenCommitsThatFlow_thenTheWriterIsProbedOnlyEveryFiveSeconds() {
+        world.renew(1, 0);
+        for (int second = 1; second <= 5; second++) {
+            assertEquals(List.of(), world.probed);
+            seconds(1);
+            advanced(END.plus(second));
+        }
         assertEquals(List.of(2), world.probed);
     }
 

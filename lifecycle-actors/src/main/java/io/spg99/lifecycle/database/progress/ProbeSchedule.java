@@ -14,7 +14,10 @@ final class ProbeSchedule {
     /** An active writer is probed when the quorum position has stood still for this long. */
     static final int QUIET = 2;
 
-    /** Any writer in use is probed this often, because commits do not prove that it accepts connections. */
+    /** An active writer is also probed this often, because commits do not prove that it accepts connections. */
+    static final int WHILE_COMMITTING = 5;
+
+    /** Any other writer in use is probed this often. */
     static final int LONGEST = 10;
 
     /** A writer is active for this long after it has written WAL, or after a Gateway has begun to use it. */
@@ -73,6 +76,6 @@ final class ProbeSchedule {
         activeFor = Math.max(0, activeFor - 1);
         quiet++;
         sinceProbe++;
-        return sinceProbe >= LONGEST || (activeFor > 0 && quiet > QUIET);
+        return activeFor > 0 ? quiet > QUIET || sinceProbe >= WHILE_COMMITTING : sinceProbe >= LONGEST;
     }
 }

@@ -50,6 +50,7 @@ final class Stall {
     /** A probe that reaches its own limit begins again with the login, which is no progress. */
     private Stage furthest = Stage.LOGIN;
 
+    private int checks;
     private int checksWithoutProgress;
     private int checksWithoutQuorum;
     private int blame;
@@ -71,6 +72,7 @@ final class Stall {
     Verdict check(Surveyed survey) {
         boolean storing = notePositions(survey.received());
         boolean hasQuorum = SafekeeperId.ALL.size() - survey.unable().size() >= SafekeeperId.QUORUM;
+        checks++;
         checksSinceReport++;
         checksWithoutProgress = storing ? 0 : checksWithoutProgress + 1;
         if (!hasQuorum) {
@@ -85,8 +87,12 @@ final class Stall {
             return new Verdict.Replace(
                     (storing ? "the writer accepts no connections: " : "the writer cannot commit: ") + obstacle());
         }
-        return new Verdict.Wait(Optional.of("commits wait, because " + (hasQuorum ? obstacle() : noQuorum(survey)))
-                .filter(any -> checksWithoutProgress >= CHECKS_UNTIL_SHOWN));
+        if (checksWithoutProgress >= CHECKS_UNTIL_SHOWN) {
+            return new Verdict.Wait(
+                    Optional.of("commits wait, because " + (hasQuorum ? obstacle() : noQuorum(survey))));
+        }
+        return new Verdict.Wait(Optional.of("new connections wait, because " + obstacle())
+                .filter(any -> furthest == Stage.LOGIN && checks >= CHECKS_UNTIL_SHOWN));
     }
 
     /** Returns true if commits have come nearer. That is not so if only the Safekeeper that is ahead has got more WAL. */

@@ -140,7 +140,12 @@ class StallTest {
 
     @Test
     void givenCommitsButNoLogins_thenTheWriterIsReplacedLater() {
-        assertEquals(16, replacedAt(waitsAt(Stage.LOGIN), check -> at(check, check, check)));
+        assertEquals(NEVER, replacedAt(Optional.of(waitsAt(Stage.LOGIN)), check -> at(check, check, check), 8));
+        assertEquals(
+                Optional.of("new connections wait, because PostgreSQL does not answer a login"),
+                ((Verdict.Wait) last).cause());
+
+        assertEquals(8, replacedAt(waitsAt(Stage.LOGIN), check -> at(8 + check, 8 + check, 8 + check)));
         assertEquals(
                 new Verdict.Replace("the writer accepts no connections: PostgreSQL does not answer a login"), last);
     }

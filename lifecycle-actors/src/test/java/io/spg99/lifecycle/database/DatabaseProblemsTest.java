@@ -102,6 +102,16 @@ class DatabaseProblemsTest {
     }
 
     @Test
+    void givenAWriterThatIsAtFault_whenAGatewayKeepsFailingToConnect_thenItsClientsWaitForTheReplacement() {
+        letCommitsWait();
+        for (int i = 0; i < 4; i++) {
+            failToConnect(true);
+            awaitSentences(Cause.WRITER_UNREACHABLE);
+            world.expectPools(PoolsCommand.FromGateway.class);
+        }
+    }
+
+    @Test
     void givenAWriterWhoseNodeIsSilent_whenAGatewayKeepsFailingToConnect_thenItsClientsWaitForTheFailover() {
         reportLoad();
         for (int i = 0; i < 4; i++) {

@@ -16,8 +16,8 @@ import java.util.Optional;
 
 /**
  * Finds the Gateways that keep failing to connect to a writer that runs. After each failure, a Gateway sends {@link
- * LeaseCommand.Unanswered} and acquires its lease again. While the writer's node is silent too, a failover may come, so
- * the clients go on waiting.
+ * LeaseCommand.Unanswered} and acquires its lease again. While the writer's node is silent too, or its probe
+ * hangs, a failover may come, so the clients go on waiting.
  */
 final class GatewayReach {
 
@@ -101,6 +101,7 @@ final class GatewayReach {
         Failures failures = gateways.get(acquire.gateway());
         if (failures == null
                 || !followsFailure(acquire)
+                || actor.problems().sentence(Cause.COMMITS_WAIT).isPresent()
                 || failures.count < LEAST_FAILURES
                 || failures.last.isBefore(failures.first.plus(LASTING))
                 || writerReportedAt.isBefore(actor.now().minus(REPORT_LASTS))) {

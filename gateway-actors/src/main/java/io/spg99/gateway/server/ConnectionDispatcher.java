@@ -539,7 +539,8 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     }
 
     void expireWaits(long nowNanos) {
-        waiting.expire(nowNanos, waitCause(), () -> opener.noAnswer(lease.isHeld()), opener::exhausted);
+        waiting.expire(
+                nowNanos, waitCause(), () -> opener.noAnswer(lease.isHeld()), opener::exhausted, opener::logsInFor);
     }
 
     private WaitQueue.Cause waitCause() {

@@ -266,10 +266,12 @@ final class ConnectionOpener {
     Optional<SqlError> noAnswer(boolean isLeased) {
         Duration slow =
                 unanswered ? Duration.ZERO : context.limits().checkoutTimeout().dividedBy(2);
-        boolean isSilent = isLeased
-                ? connections.stream().anyMatch(server -> !server.awaitsLease() && server.connectingLongerThan(slow))
-                : unanswered;
+        boolean isSilent = isLeased ? logsInFor(slow) : unanswered;
         return isSilent ? Optional.of(NO_ANSWER) : Optional.empty();
+    }
+
+    boolean logsInFor(Duration time) {
+        return connections.stream().anyMatch(server -> !server.awaitsLease() && server.connectingLongerThan(time));
     }
 
     private boolean backingOff() {

@@ -36,6 +36,8 @@ final class WaitQueue {
         }
     }
 
+    private static final String SLOW_LOGIN = "has not answered a login yet";
+
     private static final SqlError WAKE_TIMEOUT = new SqlError(
             "57P03",
             "the database did not become ready in time",
@@ -169,8 +171,14 @@ final class WaitQueue {
      *
      * @param noAnswer gives the error if the server does not answer logins. The lease then comes and goes.
      * @param allBusy gives the error for the cause ALL_BUSY
+     * @param logsIn tells whether a login at the server has been running for that long
      */
-    void expire(long nowNanos, Cause cause, Supplier<Optional<SqlError>> noAnswer, Supplier<SqlError> allBusy) {
+    void expire(
+            long nowNanos,
+            Cause cause,
+            Supplier<Optional<SqlError>> noAnswer,
+            Supplier<SqlError> allBusy,
+            Predicate<Duration> logsIn) {
         Duration notice = context.gateway().settings().times().wakeNotice();
         Duration limit = limit(cause);
         boolean available = cause == Cause.ALL_BUSY;
@@ -184,7 +192,7 @@ final class WaitQueue {
             if (waited >= limit.toNanos()) {
                 late.add(session);
             } else if (waited >= notice.toNanos()) {
-                session.noticeWaiting(cause.notice);
+                session.noticeWaiting(available && logsIn.test(notice.dividedBy(2)) ? SLOW_LOGIN : cause.notice);
             } else {
                 break;
             }

@@ -1032,4 +1032,19 @@ class GatewayServerTest {
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what).pollInterval(Duration.ofMillis(10)).until(condition);
     }
+
+    @Test
+    void givenWriterThatAnswersNoLogin_whenWaitingLong_thenTheNoticeSaysSo() throws Exception {
+        gateway = new GatewayFixture(
+                postgres, "wake-notice-after = 4s, backend-login-timeout = 10m, pool.checkout-timeout = 10m");
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                RawClient client = new RawClient(gateway.server.port())) {
+            gateway.databases.awakeAt(silent.getLocalPort());
+            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+
+            String notice = client.message();
+
+            assertTrue(notice.startsWith("N") && notice.contains("has not answered a login yet"), notice);
+        }
+    }
 }

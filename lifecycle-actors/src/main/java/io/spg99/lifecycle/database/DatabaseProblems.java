@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Comparator;
@@ -9,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * What is wrong with the awake databases whose actors run on one node. Health and a gauge show it. It is thread-safe,
@@ -38,6 +40,8 @@ public final class DatabaseProblems {
     // Each reporter is a key of its own, because the next actor of a database may start before the last has ended.
     private final Map<Cause, Map<Reporter, Affected>> causes = new EnumMap<>(Cause.class);
 
+    private final LongAdder replacements = new LongAdder();
+
     public DatabaseProblems() {
         for (Cause cause : Cause.values()) {
             causes.put(cause, new ConcurrentHashMap<>());
@@ -45,6 +49,9 @@ public final class DatabaseProblems {
     }
 
     public void bindTo(MeterRegistry meters) {
+        FunctionCounter.builder("spg99.hanging.writers", replacements, LongAdder::sum)
+                .description("writers that were replaced because they hung")
+                .register(meters);
         causes.forEach((cause, affected) -> Gauge.builder("spg99.database.problems", affected::size)
                 .description("awake databases that have a problem with this cause")
                 .tag("cause", cause.word())
@@ -91,6 +98,10 @@ public final class DatabaseProblems {
                             this,
                             (same, before) -> sentence.map(text -> new Affected(databaseId, text))
                                     .orElse(null));
+        }
+
+        public void countHangingWriter() {
+            replacements.increment();
         }
 
         public Optional<String> sentence(Cause cause) {

@@ -112,6 +112,19 @@ class DatabaseProblemsTest {
     }
 
     @Test
+    void givenAWriterThatIsReplacedForHanging_thenItIsCounted() {
+        world.knowsProbes.set(true);
+        world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
+        for (int check = 0; check < 6; check++) {
+            world.report(new GenerationEvent.Probed(2, GenerationEvent.Probed.Stage.DISK, false, false));
+            world.say(new QuorumEvent.Surveyed(2, Map.of(), Map.of()));
+            world.awaitIdle();
+        }
+
+        assertEquals(1, meters.get("spg99.hanging.writers").functionCounter().count());
+    }
+
+    @Test
     void givenAWriterWhoseNodeIsSilent_whenAGatewayKeepsFailingToConnect_thenItsClientsWaitForTheFailover() {
         reportLoad();
         for (int i = 0; i < 4; i++) {

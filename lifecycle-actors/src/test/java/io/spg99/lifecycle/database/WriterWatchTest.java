@@ -35,7 +35,8 @@ class WriterWatchTest {
             WalHistory.of(1, Samples.BASE.start()).append(2, Samples.BASE.end());
     private static final SafekeeperId SK2 = SafekeeperId.ALL.get(1);
     private static final SafekeeperId SK3 = SafekeeperId.ALL.get(2);
-    private static final String REASON = "the writer cannot commit: PostgreSQL's write of WAL does not end";
+    private static final String REASON =
+            "the writer cannot commit: PostgreSQL's write of WAL does not end (node node-1)";
 
     private final World world = new World(KIT);
 

@@ -193,7 +193,12 @@ public final class WriterWatch {
                 replacements++;
                 lastReplacement = actor.now();
                 actor.services().relocation().avoidNodeOf(actor.id(), watched);
-                yield failover.abandon(database, replace.reason());
+                actor.problems().countHangingWriter();
+                String node = actor.services()
+                        .relocation()
+                        .nodeOf(actor.id(), watched)
+                        .orElse(actor.services().workerId());
+                yield failover.abandon(database, replace.reason() + " (node " + node + ")");
             }
         };
     }

@@ -23,6 +23,8 @@ public record DatabaseFaults(String node, String systemId, DatabaseProblems prob
     /** More databases with the same cause share one fault. */
     private static final int MOST_NAMED = 3;
 
+    private static final String RESTART = "run 'spg99 db restart'";
+
     /** @param lacksSafekeeper whether a Safekeeper is unreachable, which has a fault of its own and concerns all databases */
     public List<Fault> find(boolean lacksSafekeeper) {
         List<Fault> faults = new ArrayList<>();
@@ -53,7 +55,13 @@ public record DatabaseFaults(String node, String systemId, DatabaseProblems prob
 
     private Fault ofSystem(Cause cause, Affected system) {
         String message = "the system database: " + shown(cause, system);
-        return new Fault(Kind.CATALOG, node, subject(cause, ""), message, fix(cause));
+        // That command knows only the databases of tenants.
+        return new Fault(
+                Kind.CATALOG,
+                node,
+                subject(cause, ""),
+                message,
+                fix(cause).replace(RESTART, "restart the node " + node));
     }
 
     private Fault ofOne(Cause cause, Affected database) {
@@ -84,8 +92,9 @@ public record DatabaseFaults(String node, String systemId, DatabaseProblems prob
             case WRITER_UNREACHABLE ->
                 "check that the Gateway's machine can reach the ports of spg99.compute.ports on the writer's machine";
             case SAFEKEEPER_MISSING ->
-                "check that Safekeeper's disk, and that it can reach the ports of the writer's machine";
-            case CHECKPOINTS_HANG -> "check the disk of the writer's machine, and replace the writer";
+                "check that Safekeeper's disk, and that it can reach the ports of the writer's machine; if both work, "
+                        + RESTART;
+            case CHECKPOINTS_HANG -> "check the disk of the writer's machine, and " + RESTART;
             case STANDBY_MISSING -> "read the cause in the database's last_error, which 'spg99 db show' prints";
         };
     }

@@ -58,4 +58,16 @@ class DatabaseFaultsTest {
                 shown(false));
         assertEquals(List.of(), shown(true));
     }
+
+    @Test
+    void givenAHangingCheckpoint_thenTheRemedyIsARestartThatWorksForThatDatabase() {
+        set("a", Cause.CHECKPOINTS_HANG, "no checkpoint ends");
+        set("system", Cause.CHECKPOINTS_HANG, "no checkpoint ends");
+
+        assertEquals(
+                List.of(
+                        "check the disk of the writer's machine, and restart the node db1",
+                        "check the disk of the writer's machine, and run 'spg99 db restart'"),
+                faults.find(false).stream().map(Fault::fix).toList());
+    }
 }

@@ -72,7 +72,8 @@ final class ServerCommands {
                         .raw("%nThe last good copy of the bucket is %d h %d min old.%n"
                                 .formatted(minutes / 60, minutes % 60));
             }
-            health.items("problems").forEach(problem -> call.output().raw(describe(problem)));
+            ProblemNames names = new ProblemNames(call.api(), health);
+            health.items("problems").forEach(problem -> call.output().raw(describe(problem, names)));
         } else {
             call.printOne(health.with("url", call.serverUrl()));
         }
@@ -88,12 +89,12 @@ final class ServerCommands {
     }
 
     /** The texts are too long for the columns of a table. */
-    private static String describe(Json problem) {
+    private static String describe(Json problem, ProblemNames names) {
         return "%nProblem (%s, since %s): %s%n  What to do: %s%n"
                 .formatted(
                         Cells.plain(problem.text("kind")),
                         Cells.text("at", problem.get("since")),
-                        Cells.plain(problem.text("message")),
+                        Cells.plain(names.message(problem)),
                         Cells.plain(problem.text("fix")));
     }
 

@@ -15,7 +15,9 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -255,6 +257,47 @@ class CommandsTest {
                 healthy.out() + "\nProblem (disk, since 2026-03-01T09:30:00Z): db2 is full\n  What to do: free it\n",
                 degraded.out());
         assertEquals(platform.url() + " is degraded: it works, but has 1 problem.\n", degraded.err());
+    }
+
+    @Test
+    void statusNamesTheDatabasesThatTheKeySees() {
+        String shop = "a".repeat(32);
+        String hidden = "b".repeat(32);
+        giveProblem("databases %s, %s and 2 more: timelines/%s/x".formatted(hidden, shop, shop), "repair it");
+        Json found = Json.list(List.of(platform.database("acme", "shop").with("id", shop)));
+        platform.answers.put("/v2/dbs", FakePlatform.good(200, Json.object().with("items", found)));
+        String named = platform.run("status").out();
+        assertTrue(named.contains("databases %s, acme/shop and 2 more: timelines/%s/x".formatted(hidden, shop)), named);
+        assertFalse(platform.run("status", "-o", "json").out().contains("acme"));
+
+        giveProblem("the actor of database " + shop + " does not answer", "search the logs for this ID");
+        String both = platform.run("status").out();
+        assertTrue(both.contains("database acme/shop (" + shop + ") does not"), both);
+    }
+
+    @Test
+    void statusKeepsTheIdIfTheSearchIsRefusedOrHangs() {
+        String message = "database " + "a".repeat(32) + ": commits wait";
+        giveProblem(message, "wait");
+        platform.answers.put("/v2/dbs", FakePlatform.error(403, "Forbidden", "not with this key"));
+        Outcome refused = platform.run("status");
+        assertEquals(0, refused.exitCode());
+        assertTrue(refused.out().contains(message), refused.out());
+
+        platform.answers.remove("/v2/dbs");
+        CompletableFuture<Api.Answer> late = new CompletableFuture<>();
+        platform.moreRoutes = (method, uri, body) -> Optional.of(late.join());
+        try {
+            assertEquals(refused, platform.run("status"));
+        } finally {
+            late.complete(FakePlatform.error(503, "Unavailable", "the catalog is unavailable"));
+        }
+    }
+
+    private void giveProblem(String message, String fix) {
+        platform.answers.put("/v2/health", new Api.Answer(200, """
+                {"ready": true, "roles": {}, "problems": [
+                  {"kind": "database", "message": "%s", "fix": "%s", "since": "2026-03-01T09:30:00Z"}]}""".formatted(message, fix)));
     }
 
     @ParameterizedTest

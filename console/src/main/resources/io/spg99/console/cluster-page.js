@@ -10,6 +10,7 @@ import { groupsView, loadGroups } from './groups.js';
 import { machineView, nodeStateView, roomView, timeView } from './machines.js';
 import { problemTitle } from './notice.js';
 import { poll } from './polling.js';
+import { ProblemNames } from './problem-names.js';
 import { failedView, listView, loadingView, update, why } from './ui.js';
 import { hasText, language, t } from './words.js';
 import './words-cluster.js';
@@ -33,6 +34,7 @@ export class ClusterPage {
     this.damage = [];
     /** @type {import('./groups.js').Group[]} */
     this.groups = [];
+    this.names = new ProblemNames();
     this.asked = 0;
     this.loadedAt = 0;
   }
@@ -49,6 +51,7 @@ export class ClusterPage {
     const mine = ++this.asked;
     try {
       const [cluster, { items }, groups] = await Promise.all([get('/v2/cluster'), get('/v2/nodes'), loadGroups()]);
+      this.names.load(cluster.problems);
       const damage = await loadDamage(cluster.problems);
       if (mine === this.asked) {
         this.damage = damage;
@@ -70,7 +73,7 @@ export class ClusterPage {
     const summary = found && !isStale && !isLost() ? found.cluster : contact.health;
     return html`<div class="cluster">
       <header class="title"><h1>${t('cluster')}</h1>${nodeStateView(summary?.status ?? 'unknown')}</header>
-      ${summary ? problemsView(summary) : nothing}
+      ${summary ? problemsView(summary, this.names) : nothing}
       ${damageView(this.damage)}
       ${found && failure && !isLost() ? html`<p class="problem" role="alert">${why(failure)}</p>` : nothing}
       ${found ? this.partsView(found, isStale) : failure ? failedView(failure, () => this.load()) : loadingView()}
@@ -97,8 +100,8 @@ export class ClusterPage {
   }
 }
 
-/** @param {{status: string, problems: Problem[]}} summary */
-function problemsView({ status, problems }) {
+/** @param {{status: string, problems: Problem[]}} summary @param {ProblemNames} names */
+function problemsView({ status, problems }, names) {
   const unready = Object.entries(contact.health?.roles ?? {}).filter(([, { ready }]) => !ready);
   const roles = status === 'unavailable' ? unready : [];
   if (problems.length + roles.length === 0) {
@@ -106,18 +109,18 @@ function problemsView({ status, problems }) {
   }
   return html`<h2>${t('problems')}</h2>
     <ul class="problems">
-      ${problems.map(problemView)}
+      ${problems.map((problem) => problemView(problem, names))}
       ${roles.map(([role, { detail }]) => html`<li class="card"><h3>${t('role_not_ready', { role })}</h3><p lang="en">${detail}</p></li>`)}
     </ul>`;
 }
 
-/** @param {Problem} problem */
-function problemView(problem) {
-  const { kind, node, message, since } = problem;
+/** @param {Problem} problem @param {ProblemNames} names */
+function problemView(problem, names) {
+  const { kind, node, since } = problem;
   return html`<li class="card" data-problem=${kind} data-node=${node ?? nothing}>
     <h3>${problemTitle(problem)}</h3>
     <small>${timeView('problem_since', since)}</small>
-    <p lang="en">${message}</p>
+    <p lang="en">${names.messageView(problem)}</p>
     <p class="fix"><b>${t('what_to_do')}</b> ${adviceView(problem)}</p>
   </li>`;
 }

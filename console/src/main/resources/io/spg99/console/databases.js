@@ -244,7 +244,7 @@ export class DatabasesPage {
    * @param {(id: string | null) => boolean} isGone
    */
   rowView(database, depth, isGone) {
-    const { tenant, name, parent, parent_id } = database;
+    const { tenant, name, parent, parent_id, state, last_error } = database;
     return html`<tr>
       <td class="name">
         <div class=${depthClass(depth)}>
@@ -253,7 +253,10 @@ export class DatabasesPage {
           ${database.import ? this.movingIn?.briefView(database.import) : nothing}
         </div>
       </td>
-      <td>${stateView(shownState(database))}</td>
+      <td>
+        ${stateView(shownState(database))}
+        ${state === 'ready' && last_error ? html`<small class="tag problem" title=${last_error}>${t('problem_other')}</small>` : nothing}
+      </td>
       <td>
         ${database.current_profile}${database.target_profile === database.current_profile ? nothing : html` → ${database.target_profile}`}
       </td>

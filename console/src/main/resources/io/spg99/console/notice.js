@@ -43,5 +43,6 @@ export function lastErrorView({ id, state, last_error }) {
 /** @param {import('./types.js').Problem} problem @returns {string} like "Wrong clock: db2" */
 export function problemTitle({ kind, node, cause }) {
   const what = t([`problem_${cause}`, `problem_${kind}`].find(hasText) ?? 'problem_other');
-  return node ? `${what}: ${node}` : what;
+  // A cause concerns a database, and its node only runs that database's actor.
+  return !node ? what : cause ? t('reported_by', { what, node }) : `${what}: ${node}`;
 }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
-/** The databases of all tenants in one list, found by a part of their names. */
+/** The databases of all tenants in one list, found by a part of their names or by their IDs. */
 public final class DatabaseSearch {
 
     /** Unlike the tenant's own row, this can be in an index of the databases. */
@@ -51,7 +51,7 @@ public final class DatabaseSearch {
 
     /**
      * @param tenantId the one tenant that is asked for; empty for all
-     * @param text     part of {@code tenant/database}, in any case; empty for all
+     * @param text     part of {@code tenant/database}, in any case, or a whole ID; empty for all
      */
     public record Question(
             Optional<String> tenantId,
@@ -83,7 +83,7 @@ public final class DatabaseSearch {
         return new Conditions()
                 .andIfPresent("d.tenant_id = ?", question.tenantId())
                 .andIfPresent(
-                        "strpos(lower(" + TENANT_NAME + " || '/' || d.name), lower(?)) > 0",
+                        "(strpos(lower(" + TENANT_NAME + " || '/' || d.name), lower(?)) > 0 OR d.id = ?)",
                         Optional.of(question.text()).filter(text -> !text.isEmpty()));
     }
 

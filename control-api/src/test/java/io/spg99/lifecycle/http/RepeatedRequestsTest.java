@@ -146,6 +146,10 @@ class RepeatedRequestsTest {
                         .json()
                         .path("total")
                         .asInt());
+        String id = found.at("/items/0/id").asText();
+        JsonNode byId = API.get("/v2/dbs?search=" + id).json();
+        assertEquals(1, byId.path("total").asInt());
+        assertEquals(id, byId.at("/items/0/id").asText());
         assertEquals(0, API.get("/v2/dbs?search=%25").json().path("total").asInt());
         assertEquals(6, API.get("/v2/dbs?&search=find&").json().path("total").asInt());
         for (String bad : List.of("sort=colour", "state=asleep", "search=" + "a".repeat(201), "search=%00")) {

@@ -311,7 +311,7 @@ class ConsolePagesIT {
     }
 
     @Test
-    void givenCommitsThatWait_thenTheNoticeAndTheDatabasesPageNameTheCause() {
+    void givenCommitsThatWait_thenThePagesNameTheCauseAndTheDatabase() {
         String path = "/v2/tenants/demo/dbs/app";
         ObjectNode database = (ObjectNode) dev.api().get(path).body();
         database.put("state", "ready").put("last_error", NASTY);
@@ -332,9 +332,24 @@ class ConsolePagesIT {
         try (StagedAnswers answers = new StagedAnswers(browser)) {
             answers.give(path, database);
             answers.give("/v2/health", Map.of("status", "degraded", "roles", Map.of(), "problems", problems));
-            browser.see(".banner[data-status=degraded]", "Commits are waiting: db1");
-            page("#/databases/demo/app");
+            browser.see(".banner[data-status=degraded]", "Commits are waiting (reported by db1).");
+            ObjectNode cluster = (ObjectNode) dev.api().get("/v2/cluster").body();
+            answers.give("/v2/cluster", cluster.put("status", "degraded").putPOJO("problems", problems));
+            browser.click(".banner a", "Cluster");
+            browser.see("[data-problem=database] p", "database demo/app");
+            check();
+            browser.click("[data-problem=database] a", "demo/app");
             browser.see("[data-last-error]", "Commits are waiting: " + NASTY);
+            check();
+
+            ObjectNode list = (ObjectNode) dev.api().get("/v2/dbs").body();
+            answers.give("/v2/dbs", list.putPOJO("items", List.of(database)));
+            page("#/databases");
+            browser.see(".databases .problem", "Problem");
+            assertEquals(
+                    NASTY,
+                    browser.run("return document.querySelector('.databases .problem').title")
+                            .asText());
             check();
         }
         assertEquals(List.of(), browser.complaints());

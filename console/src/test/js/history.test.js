@@ -4,9 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { familyOf, shortened } from './family.js';
 import { isPreview, nested, previewName } from './lineage.js';
+import { DAY, HOUR, localText } from './local-time.js';
 import { lsnDistance } from './lsn.js';
 import { clusters, commitsAfter, rangeAround, ticks, withOlderCommits } from './marks.js';
-import { DAY, HOUR, localText, NOW, parseExpiry, parseMoment, utcText } from './moments.js';
+import { NOW, parseExpiry, parseMoment, utcText } from './moments.js';
 
 process.env.TZ = 'Europe/Berlin';
 

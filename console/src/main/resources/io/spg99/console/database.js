@@ -12,7 +12,7 @@ import { ago, count, milliseconds, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
 import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
-import { localText, parseExpiry } from './moments.js';
+import { localText } from './local-time.js';
 import { lastErrorView } from './notice.js';
 import { profileSize, profileText } from './profiles.js';
 import { may } from './rights.js';
@@ -125,6 +125,8 @@ export class DatabasePage {
     this.clients = undefined;
     /** The text of the expiry's field, while it has changes that are not saved. */
     this.expiry = '';
+    /** Loaded when the user types an expiry. @type {typeof import('./moments.js') | undefined} */
+    this.moments = undefined;
     this.asked = 0;
     this.client = 'psql';
     this.verified = false;
@@ -428,7 +430,7 @@ export class DatabasePage {
       </select><small>${hint}</small></label>`;
     }
     const isExpiry = name === 'expires_at';
-    const expiry = isExpiry && (this.touched.has(name) ? parseExpiry(this.expiry, serverTime())?.at : value);
+    const expiry = isExpiry && (this.touched.has(name) ? this.moments?.parseExpiry(this.expiry, serverTime())?.at : value);
     const unit = { SIZE: 'MB', RATE: 'MB/s' }[form];
     const text = value && unit ? `${value / 1e6} ${unit}` : value && isExpiry ? localText(Date.parse(value)) : [value].flat().join(', ');
     return html`<label>${t(name)}<input name=${name} autocomplete="off" ?required=${form === 'TIME' && !isExpiry} ?disabled=${fixed} .defaultValue=${text} /><small>
@@ -439,11 +441,15 @@ export class DatabasePage {
   /** @param {Database} database */
   settingsView(database) {
     const fixed = !may('can_scale');
-    const onInput = (/** @type {Event} */ event) => {
+    const onInput = async (/** @type {Event} */ event) => {
       const { name, value } = /** @type {HTMLInputElement} */ (event.target);
       this.touched.add(name);
       this.expiry = name === 'expires_at' ? value : this.expiry;
       update();
+      if (name === 'expires_at' && !this.moments) {
+        this.moments = await import('./moments.js').catch(() => undefined);
+        update();
+      }
     };
     return html`<section class="card">
       <h2>${t('settings')}</h2>

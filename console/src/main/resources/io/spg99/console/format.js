@@ -1,7 +1,7 @@
 // Numbers and times as people read them, in their language.
 
 import { serverTime } from './api.js';
-import { localText } from './moments.js';
+import { localText } from './local-time.js';
 import { language, t } from './words.js';
 
 /** @type {[Intl.RelativeTimeFormatUnit, number][]} */

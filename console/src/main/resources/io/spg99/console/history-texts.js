@@ -2,7 +2,8 @@
 
 import { html, nothing } from 'lit-html';
 import { count, moment as localMoment } from './format.js';
-import { DAY, HOUR, isLsn, localText, momentAt, NOW, utcText } from './moments.js';
+import { DAY, HOUR, localText } from './local-time.js';
+import { isLsn, momentAt, NOW, utcText } from './moments.js';
 import { hasText, language, t } from './words.js';
 import './words-history.js';
 

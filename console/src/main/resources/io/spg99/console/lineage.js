@@ -1,6 +1,6 @@
 // Arranges databases by their parents. It goes by IDs, because a new database can take the name of a deleted parent.
 
-import { HOUR } from './moments.js';
+import { HOUR } from './local-time.js';
 
 /** @typedef {import('./types.js').Database} Database */
 

@@ -1,7 +1,8 @@
 // The arithmetic of the time line: its marks, its ticks and its zoom.
 
+import { DAY, HOUR, localOffset } from './local-time.js';
 import { lsnDistance } from './lsn.js';
-import { DAY, HOUR, isLsn, localOffset } from './moments.js';
+import { isLsn } from './moments.js';
 
 /** @typedef {import('./types.js').Commit} Commit */
 /** @typedef {import('./types.js').History} History */

@@ -1,4 +1,6 @@
-// Reads moments as people type them, and writes them in local time and in UTC.
+// Reads moments as people type them, and writes them in UTC.
+
+import { DAY, HOUR, localOffset, MINUTE } from './local-time.js';
 
 /**
  * A point in a database's history.
@@ -10,10 +12,6 @@
 
 /** @type {Moment} */
 export const NOW = { at: 'now' };
-
-const MINUTE = 60_000;
-export const HOUR = 60 * MINUTE;
-export const DAY = 24 * HOUR;
 
 /** @type {[RegExp, number][]} */
 const UNITS = [
@@ -137,11 +135,6 @@ function startOfDay([year, month, day]) {
   return start.getUTCFullYear() === year && start.getUTCMonth() === month - 1 ? start.getTime() : NaN;
 }
 
-/** @param {number} time @returns {number} how many milliseconds local time is ahead of UTC */
-export function localOffset(time) {
-  return -new Date(time).getTimezoneOffset() * MINUTE;
-}
-
 /**
  * Abbreviations such as CST are refused, because they name several zones.
  *
@@ -168,14 +161,6 @@ function zoneOffset(zone) {
 function fixedOffset(zone) {
   const found = /^(?:z|utc|gmt)?(?:([+-])(0?\d|1[0-4])(?::?([0-5]\d))?)?$/.exec(zone);
   return found ? (found[1] === '-' ? -1 : 1) * (Number(found[2] ?? 0) * HOUR + Number(found[3] ?? 0) * MINUTE) : undefined;
-}
-
-/** Names the zone, because the command line would assume UTC. @param {number} time @returns {string} like `2026-12-26 14:05:00 UTC+1` */
-export function localText(time) {
-  const offset = localOffset(time);
-  const apart = new Date(Math.abs(offset)).toISOString().slice(11, 16);
-  const zone = (offset < 0 ? '-' : '+') + apart.replace(/^0?(\d+):00/, '$1');
-  return `${new Date(time + offset).toISOString().slice(0, 19).replace('T', ' ')} UTC${offset ? zone : ''}`;
 }
 
 /** @param {Required<Moment>} moment @returns {string} like `2026-12-26 11:05:00 UTC`, with the fraction of a second that is sent */

@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { get, patch, pathOf, post, remove } from './api.js';
 import { moment, size } from './format.js';
 import { momentView } from './history-texts.js';
-import { localText } from './moments.js';
+import { localText } from './local-time.js';
 import { awaitEnd } from './outcome.js';
 import { expiryOf } from './retention.js';
 import { may } from './rights.js';

@@ -3,7 +3,8 @@
 import { html } from 'lit-html';
 import { get, pathOf, serverTime } from './api.js';
 import { spanText } from './history-texts.js';
-import { isAmbiguous, localText, parseExpiry, parseSpan } from './moments.js';
+import { localText } from './local-time.js';
+import { isAmbiguous, parseExpiry, parseSpan } from './moments.js';
 import { ask, Refusal } from './ui.js';
 import { t } from './words.js';
 

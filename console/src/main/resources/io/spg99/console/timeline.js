@@ -3,8 +3,9 @@
 import { html, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
 import { count, moment } from './format.js';
+import { DAY } from './local-time.js';
 import { canZoomIn, clusters, rangeAround, share, ticks } from './marks.js';
-import { DAY, momentAt, NOW } from './moments.js';
+import { momentAt, NOW } from './moments.js';
 import { valueOf as inputValue, update } from './ui.js';
 import { language, t } from './words.js';
 

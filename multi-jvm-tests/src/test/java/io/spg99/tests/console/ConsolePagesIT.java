@@ -356,6 +356,14 @@ class ConsolePagesIT {
     }
 
     @Test
+    void whenAnExpiryIsTypedIntoTheSettings_thenThePageShowsItsTime() {
+        page("#/databases/demo/app");
+        browser.write(".settings input[name=expires_at]", "2099-01-31 18:00");
+        browser.see(".settings .problem", "2099-01-31 18:00:00");
+        page("#/databases");
+    }
+
+    @Test
     void givenALostMachine_whenTheOperatorFollowsTheNotice_thenThePageNamesItAndOffersDrainAndRemove() {
         String since = "2026-01-02T03:04:05Z";
         List<?> problems = List.of(

@@ -171,7 +171,8 @@ class StandbyServerTest {
         Path unread = files.resolve(ask("SELECT pg_relation_filepath('unread')"));
         timeline.tell(GenerationCommand.ShareWorkingSet.INSTANCE);
         await("the writer's list")
-                .until(() -> keys("hot").getLast().contains("/%08X-".formatted(timeline.generation())));
+                .until(() ->
+                        keys("hot").stream().anyMatch(key -> key.contains("/%08X-".formatted(timeline.generation()))));
 
         ActorRef<GenerationCommand> standby = startStandby();
 

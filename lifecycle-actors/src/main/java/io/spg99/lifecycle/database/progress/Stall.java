@@ -5,11 +5,12 @@ import io.spg99.compute.generation.GenerationEvent.Probed.Stage;
 import io.spg99.storage.quorum.QuorumEvent.Surveyed;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.Lsn;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Judges a writer whose probe has not passed yet. It counts checks and not seconds, so that a pause of this process
@@ -51,6 +52,7 @@ final class Stall {
     private Stage furthest = Stage.LOGIN;
 
     private int checks;
+    private int checksWithProgress;
     private int checksWithoutProgress;
     private int checksWithoutQuorum;
     private int blame;
@@ -74,6 +76,7 @@ final class Stall {
         boolean hasQuorum = SafekeeperId.ALL.size() - survey.unable().size() >= SafekeeperId.QUORUM;
         checks++;
         checksSinceReport++;
+        checksWithProgress += storing ? 1 : 0;
         checksWithoutProgress = storing ? 0 : checksWithoutProgress + 1;
         if (!hasQuorum) {
             checksWithoutQuorum++;
@@ -84,8 +87,10 @@ final class Stall {
             blame += blameFor(storing);
         }
         if (blame >= blameLimit) {
+            // A slow Safekeeper may store the last WAL of a frozen writer late.
+            boolean commits = 2 * checksWithProgress > checks;
             return new Verdict.Replace(
-                    (storing ? "the writer accepts no connections: " : "the writer cannot commit: ") + obstacle());
+                    (commits ? "the writer accepts no connections: " : "the writer cannot commit: ") + obstacle());
         }
         if (checksWithoutProgress >= CHECKS_UNTIL_SHOWN) {
             return new Verdict.Wait(
@@ -95,16 +100,19 @@ final class Stall {
                 .filter(any -> furthest == Stage.LOGIN && checks >= CHECKS_UNTIL_SHOWN));
     }
 
-    /** Returns true if commits have come nearer. That is not so if only the Safekeeper that is ahead has got more WAL. */
+    /** Returns true if commits have come nearer. Only the second of the Safekeepers that answer decides that. */
     private boolean notePositions(Map<SafekeeperId, Lsn> now) {
-        Lsn highest = received.values().stream().reduce(Lsn.ZERO, Lsn::max);
-        List<Lsn> advancedFrom = now.entrySet().stream()
-                .filter(its -> its.getValue().isAfter(received.getOrDefault(its.getKey(), its.getValue())))
-                .map(its -> received.getOrDefault(its.getKey(), Lsn.ZERO))
-                .toList();
+        Lsn before = second(now.entrySet().stream().map(its -> received.getOrDefault(its.getKey(), its.getValue())));
         received.putAll(now);
-        return advancedFrom.size() >= SafekeeperId.QUORUM
-                || advancedFrom.stream().anyMatch(highest::isAfter);
+        return second(now.values().stream()).isAfter(before);
+    }
+
+    private static Lsn second(Stream<Lsn> positions) {
+        return positions
+                .sorted(Comparator.reverseOrder())
+                .skip(SafekeeperId.QUORUM - 1)
+                .findFirst()
+                .orElse(Lsn.ZERO);
     }
 
     private int blameFor(boolean storing) {

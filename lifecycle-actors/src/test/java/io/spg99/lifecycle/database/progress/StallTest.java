@@ -96,6 +96,20 @@ class StallTest {
     }
 
     @Test
+    void givenOnlyTheThirdSafekeeperCatchesUp_thenThatIsNoProgress() {
+        assertEquals(6, replacedAt(waitsAt(Stage.FLUSH), check -> at(5000, 5000, check)));
+    }
+
+    @Test
+    void givenALastPieceOfWalThatIsStoredLate_thenTheReasonIsStillThatTheWriterCannotCommit() {
+        replacedAt(
+                new Probed(2, Stage.LOGIN, true, false),
+                check -> check < 18 ? STILL : at(check + 100, check + 100, 100));
+
+        assertEquals(new Verdict.Replace("the writer cannot commit: PostgreSQL does not answer a login"), last);
+    }
+
+    @Test
     void givenASafekeeperThatAnswersOnlySometimes_thenThatIsNoProgress() {
         assertEquals(6, replacedAt(waitsAt(Stage.FLUSH), check -> at(100, check % 2 == 0 ? 100 : 0, 50)));
     }

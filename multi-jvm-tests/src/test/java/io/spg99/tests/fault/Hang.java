@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -164,7 +165,11 @@ record Hang(Set<Part> parts) {
             if (parts.contains(Part.BACKEND_IN_WAL_WRITE)) {
                 stopInWalWrite(writer, session, stopped);
             }
-            for (Part part : parts) {
+            // Signals take long on a busy machine. With the postmaster first, the fault would begin as that of logins
+            // alone.
+            for (Part part : parts.stream()
+                    .sorted(Comparator.comparing(part -> part == Part.POSTMASTER))
+                    .toList()) {
                 for (long pid : processes.getOrDefault(part, List.of())) {
                     stopped.stop(pid);
                 }

@@ -88,7 +88,7 @@ final class Stall {
         }
         if (blame >= blameLimit) {
             // A slow Safekeeper may store the last WAL of a frozen writer late.
-            boolean commits = 2 * checksWithProgress > checks;
+            boolean commits = furthest == Stage.LOGIN && 2 * checksWithProgress > checks;
             return new Verdict.Replace(
                     (commits ? "the writer accepts no connections: " : "the writer cannot commit: ") + obstacle());
         }

@@ -110,6 +110,13 @@ class StallTest {
     }
 
     @Test
+    void givenLongProgressBeforeAWriteOfWalHangs_thenTheReasonIsThatTheWriterCannotCommit() {
+        replacedAt(waitsAt(Stage.FLUSH), check -> at(Math.min(check, 20), Math.min(check, 20), 1));
+
+        assertEquals(new Verdict.Replace("the writer cannot commit: PostgreSQL's write of WAL does not end"), last);
+    }
+
+    @Test
     void givenASafekeeperThatAnswersOnlySometimes_thenThatIsNoProgress() {
         assertEquals(6, replacedAt(waitsAt(Stage.FLUSH), check -> at(100, check % 2 == 0 ? 100 : 0, 50)));
     }

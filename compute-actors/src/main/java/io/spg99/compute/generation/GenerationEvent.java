@@ -135,6 +135,9 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param recovery the estimated time of a recovery; an earlier release does not send it
      * @param checkpoint where the last checkpoint record begins; an earlier release does not send it
      * @param checkpointHangs whether the agent's checkpoint has been running for far too long
+     * @param walEnd the end of its WAL; empty until it has written some. An earlier release sends none of the last three
+     * @param localDisk bytes that it takes on its node's disk
+     * @param heldBack why the node lets it use less than it wants, in the platform's words
      */
     record Load(
             int generation,
@@ -145,8 +148,17 @@ public sealed interface GenerationEvent extends ComputeMessage {
             boolean wantsSnapshot,
             Optional<Duration> recovery,
             Optional<Lsn> checkpoint,
-            boolean checkpointHangs)
+            boolean checkpointHangs,
+            Optional<Lsn> walEnd,
+            long localDisk,
+            Optional<String> heldBack)
             implements GenerationEvent {
+        /** A node lists the reasons of many databases in one message. */
+        public static final int HELD_BACK_BYTES = 300;
+
+        public Load {
+            heldBack = heldBack.map(reason -> MessageBounds.text(reason, HELD_BACK_BYTES));
+        }
 
         public Load(
                 int generation,
@@ -157,7 +169,19 @@ public sealed interface GenerationEvent extends ComputeMessage {
                 boolean wantsSnapshot,
                 Optional<Duration> recovery,
                 Optional<Lsn> checkpoint) {
-            this(generation, cpu, memory, misses, evicted, wantsSnapshot, recovery, checkpoint, false);
+            this(
+                    generation,
+                    cpu,
+                    memory,
+                    misses,
+                    evicted,
+                    wantsSnapshot,
+                    recovery,
+                    checkpoint,
+                    false,
+                    Optional.empty(),
+                    0,
+                    Optional.empty());
         }
 
         public Load(

@@ -16,13 +16,14 @@ import org.slf4j.LoggerFactory;
  * @param slows  whether the server was last given a rate
  * @param waited by its sessions since its start
  * @param checkpoint where its last checkpoint record begins; empty before the first sample
+ * @param walEnd the end of its WAL; empty until it has written some
  */
-record Pacing(WritePace pace, boolean slows, Duration waited, Optional<Lsn> checkpoint) {
+record Pacing(WritePace pace, boolean slows, Duration waited, Optional<Lsn> checkpoint, Optional<Lsn> walEnd) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
     static Pacing of(WritePace pace) {
-        return new Pacing(pace, false, Duration.ZERO, Optional.empty());
+        return new Pacing(pace, false, Duration.ZERO, Optional.empty(), Optional.empty());
     }
 
     /**
@@ -42,7 +43,8 @@ record Pacing(WritePace pace, boolean slows, Duration waited, Optional<Lsn> chec
             } else if (slows) {
                 PaceFile.setRates(pgdata, 0, 0);
             }
-            return new Pacing(next, slowing, report.waited(), Optional.of(last));
+            Optional<Lsn> written = Optional.of(report.walEnd()).filter(end -> end.isAfter(Lsn.ZERO));
+            return new Pacing(next, slowing, report.waited(), Optional.of(last), written);
         } catch (IOException e) {
             // A read of pg_control can meet PostgreSQL's write of it.
             LOG.debug("cannot set the pace of writes in this sample: directory={}", pgdata, e);

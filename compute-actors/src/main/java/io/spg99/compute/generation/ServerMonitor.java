@@ -7,6 +7,7 @@ import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -41,6 +42,8 @@ final class ServerMonitor {
 
     /** The previous sample. */
     private Optional<ServerUsage> usage = Optional.empty();
+
+    private ReadThroughFigures cache = ReadThroughFigures.NONE;
 
     private SnapshotProgress progress = SnapshotProgress.NONE;
 
@@ -136,11 +139,11 @@ final class ServerMonitor {
                                 heard,
                                 () -> maySlow && node.files().canMakeSnapshots(spec),
                                 sparesSmall);
-                        ReadThroughFigures cache = node.files().writeStatus(spec, newest);
+                        ReadThroughFigures figures = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
                         return new StepResult.Sampled(
                                 ServerUsage.ofTree(process.pid(), previous),
-                                cache,
+                                figures,
                                 paced,
                                 node.files().evictedNearShare(spec));
                     }));
@@ -155,6 +158,7 @@ final class ServerMonitor {
         pacing = sampled.pacing();
         slowed.onSample(context.now(), pacing.waited()).ifPresent(this::log);
         usage = sampled.usage();
+        cache = sampled.cache();
         adjustMaxWalSize();
         WritePace pace = pacing.pace();
         // Beyond that bound a snapshot is due anyway, and the answers of an earlier release would count as progress.
@@ -172,7 +176,6 @@ final class ServerMonitor {
                     pacing.slows() || context.steps().isRunning(Step.CHECKPOINT)
                             ? pollInterval.reset()
                             : pollInterval.afterSample(now.cpu()));
-            ReadThroughFigures cache = sampled.cache();
             context.owner()
                     .tell(new GenerationEvent.Load(
                             spec.generation(),
@@ -183,8 +186,21 @@ final class ServerMonitor {
                             wantsSnapshot,
                             Optional.of(pace.lag().recovery()),
                             pacing.checkpoint(),
-                            checkpointSamples > SAMPLES_OF_A_CHECKPOINT));
+                            checkpointSamples > SAMPLES_OF_A_CHECKPOINT,
+                            pacing.walEnd(),
+                            localDiskBytes(),
+                            heldBack()));
         });
+    }
+
+    /** Returns the bytes that the server takes on the node's disk. */
+    private long localDiskBytes() {
+        return cache.residentBlocks() * RelationFile.BLOCK;
+    }
+
+    /** Returns why the node lets the server use less than it wants. Health may show this, so it has no tenant's text. */
+    private Optional<String> heldBack() {
+        return Optional.empty();
     }
 
     /** The Safekeepers need many checkpoints while snapshots fail, to stay near their limit. So a plan soon expires. */

@@ -195,7 +195,18 @@ class WriterWatchTest {
 
     private static GenerationEvent.Load load(boolean checkpointHangs) {
         return new GenerationEvent.Load(
-                2, Duration.ZERO, 0, 0, 0, false, Optional.empty(), Optional.empty(), checkpointHangs);
+                2,
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                checkpointHangs,
+                Optional.empty(),
+                0,
+                Optional.empty());
     }
 
     @Test

@@ -33,6 +33,7 @@ describe() {
             libraries=$libdl
             loss="owners have no event triggers or subscriptions, their roles no logins, and unlogged tables lose rows"
             ;;
+        spg99_cpu) loss="only a cgroup limits the CPU time of a database" ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
         spg99_databases)
             options="$options -D_GNU_SOURCE"

@@ -191,6 +191,9 @@ public final class Computes {
         }
         compute.memory().use(capacity);
         CapacityMetrics.register(compute.memory(), meters);
+        if (config.getBoolean("spg99.compute.share-cpu")) {
+            compute.cpu().start();
+        }
         compute.sweep();
         if (binaries.isInstalled()) {
             requireWorking(images, compute);

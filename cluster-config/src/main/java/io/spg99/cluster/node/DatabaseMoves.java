@@ -65,6 +65,12 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 member -> hasRole(Cluster.get(node.system()), member, Format.V14.role()));
         this.placement = new Placement(here, states, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
+        states.reportLightUse(compute.cpu()::hasLightUse);
+        // The statements, commits and reads of other nodes' databases pass through these roles.
+        if (Stream.of(Role.GATEWAY, Role.SAFEKEEPER, Role.PAGESERVER)
+                .anyMatch(node.settings().member().roles()::contains)) {
+            compute.cpu().alsoGiveWayTo(states::peersHaveLightUse);
+        }
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
     }

@@ -21,6 +21,11 @@ public final class Cgroups {
     /** Of {@code cpu.max}, in microseconds. */
     private static final int PERIOD = 100_000;
 
+    /** The default of {@code cpu.weight}, which the node's own process has. Every commit and every wake passes through it. */
+    private static final int NODE_WEIGHT = 100;
+
+    private static final int WEIGHT_PER_CPU = 2;
+
     private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 
     private final Path parent;
@@ -70,12 +75,19 @@ public final class Cgroups {
         }
     }
 
-    /** Moves a server that has no children yet into a group of its own. It runs without limits if that fails. */
-    void limit(String name, Profile profile, long postmaster) {
+    /**
+     * Moves a server that has no children yet into a group of its own. It runs without limits if that fails.
+     *
+     * @param isSystem whether it is the system database's, which weighs as much as the node's own process
+     */
+    void limit(String name, Profile profile, boolean isSystem, long postmaster) {
+        long weight =
+                isSystem ? NODE_WEIGHT : Math.clamp(Math.round(WEIGHT_PER_CPU * profile.cpus()), 1, NODE_WEIGHT / 2);
         Path group = parent.resolve(name);
         try {
             Files.createDirectories(group);
             Files.writeString(group.resolve("cpu.max"), Math.round(profile.cpus() * PERIOD) + " " + PERIOD);
+            Files.writeString(group.resolve("cpu.weight"), Long.toString(weight));
             Files.writeString(group.resolve("memory.max"), Long.toString((long) profile.memoryMb() << 20));
             // Otherwise a server would go on beyond its memory in swap. The kernel may have no such file.
             if (Files.exists(group.resolve("memory.swap.max"))) {

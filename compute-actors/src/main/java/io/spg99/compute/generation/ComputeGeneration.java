@@ -168,6 +168,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         Instant now = startup.launchedAt();
         Instant since = spec.wantedSince().filter(now::isAfter).orElse(now);
         this.queuedSince = Optional.of(since).filter(any -> urgency != Urgency.ALWAYS && !spec.prepareOnly());
+        node.cpu().onStart(spec.databaseId());
         this.memory = new ServerMemory(shared, urgency, since);
         if (memory.isAdmittedOrWaits()) {
             joinStartQueue();

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Urgency;
+import io.spg99.compute.cpu.CpuSharing;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.role.SharedRoles;
@@ -49,6 +50,7 @@ public class ComputeNode implements AutoCloseable {
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
 
     private final MemoryLedger ledger;
+    private final CpuSharing cpu = new CpuSharing();
     private final TlsFiles tlsFiles;
     private final ServerLogs logs;
     private final PostgresLauncher launcher;
@@ -124,6 +126,7 @@ public class ComputeNode implements AutoCloseable {
                 logs,
                 settings,
                 limits,
+                cpu,
                 libraries,
                 guard.isPresent(),
                 tlsFiles,
@@ -243,6 +246,7 @@ public class ComputeNode implements AutoCloseable {
     public void close() {
         // A stop may have little time left, and a frozen process does not end with this JVM.
         cleanup.endAllProcesses();
+        cpu.close();
         sources.close();
         tlsFiles.close();
         provisioner.close();
@@ -257,6 +261,11 @@ public class ComputeNode implements AutoCloseable {
     /** Admits every server until it is given settings. */
     public MemoryLedger memory() {
         return ledger;
+    }
+
+    /** Limits no server until it is started. */
+    public CpuSharing cpu() {
+        return cpu;
     }
 
     public Executor blocking() {

@@ -135,9 +135,10 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param recovery the estimated time of a recovery; an earlier release does not send it
      * @param checkpoint where the last checkpoint record begins; an earlier release does not send it
      * @param checkpointHangs whether the agent's checkpoint has been running for far too long
-     * @param walEnd the end of its WAL; empty until it has written some. An earlier release sends none of the last three
+     * @param walEnd the end of its WAL; empty until it has written some. An earlier release sends none of the last four
      * @param localDisk bytes that it takes on its node's disk
      * @param heldBack why the node lets it use less than it wants, in the platform's words
+     * @param withheldCpu about how much more processor time it would have used since it started, had the node let it
      */
     record Load(
             int generation,
@@ -151,13 +152,15 @@ public sealed interface GenerationEvent extends ComputeMessage {
             boolean checkpointHangs,
             Optional<Lsn> walEnd,
             long localDisk,
-            Optional<String> heldBack)
+            Optional<String> heldBack,
+            Duration withheldCpu)
             implements GenerationEvent {
         /** A node lists the reasons of many databases in one message. */
         public static final int HELD_BACK_BYTES = 300;
 
         public Load {
             heldBack = heldBack.map(reason -> MessageBounds.text(reason, HELD_BACK_BYTES));
+            withheldCpu = Objects.requireNonNullElse(withheldCpu, Duration.ZERO);
         }
 
         public Load(
@@ -181,7 +184,8 @@ public sealed interface GenerationEvent extends ComputeMessage {
                     false,
                     Optional.empty(),
                     0,
-                    Optional.empty());
+                    Optional.empty(),
+                    Duration.ZERO);
         }
 
         public Load(

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.cpu.CpuSharing;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.confinement.Confinement;
@@ -40,6 +41,7 @@ record PostgresLauncher(
         ServerLogs logs,
         ComputeSettings settings,
         Optional<Cgroups> limits,
+        CpuSharing cpu,
         Function<String, ServerLibraries> libraries,
         boolean guarded,
         TlsFiles tls,
@@ -170,13 +172,24 @@ record PostgresLauncher(
         return spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID) ? Map.of() : defaults;
     }
 
-    /** Moves the server into its cgroup. Call this before the server has more than its first child process. */
+    /** Moves the server into its cgroup, and lets it share the CPUs. Call this before the server has more than its first child process. */
     void applyLimits(GenerationSpec spec, PostgresProcess server) {
-        limits.ifPresent(groups -> groups.limit(groupName(spec), spec.profile(), server.pid()));
+        boolean isSystem = spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID);
+        limits.ifPresent(groups -> groups.limit(groupName(spec), spec.profile(), isSystem, server.pid()));
+        // Every wake and every request of the API would wait for a limited system database.
+        if (!isSystem) {
+            // A message from an earlier release names no tenant, but each tenant has a role of its own.
+            String tenant = spec.tenant().orElse(spec.roleName());
+            cpu.add(
+                    run.pgdata(spec),
+                    new CpuSharing.Owner(
+                            tenant, spec.databaseId(), spec.profile().cpus()));
+        }
     }
 
     void removeLimits(GenerationSpec spec) {
         limits.ifPresent(groups -> groups.remove(groupName(spec)));
+        cpu.remove(run.pgdata(spec));
     }
 
     private Map<String, String> generationParameters(GenerationSpec spec, int port) throws IOException {

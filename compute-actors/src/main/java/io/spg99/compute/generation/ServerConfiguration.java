@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.cpu.CpuFile;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.limit.LimitsLibrary;
@@ -45,6 +46,7 @@ record ServerConfiguration(
         put(pgdata, "standby.signal", "");
         LimitsLibrary.write(pgdata, WriteLimits.NONE, user);
         PaceFile.create(pgdata, user);
+        CpuFile.create(pgdata, user);
     }
 
     /** Like {@link #write(Path, String, Profile)}, with the logical replication and the libraries of one generation. */

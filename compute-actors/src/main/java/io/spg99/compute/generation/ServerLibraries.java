@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.cpu.CpuFile;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.sibling.RequestFiles;
@@ -35,6 +36,7 @@ record ServerLibraries(List<String> preloaded, MemoryLimit memory, LimitsLibrary
             "spg99_errors",
             CommitLatency.LIBRARY,
             "spg99_notable",
+            CpuFile.NAME,
             RequestFiles.LIBRARY,
             // Later hooks run first, so this one refuses a statement before the others act on it.
             "spg99_read_only");

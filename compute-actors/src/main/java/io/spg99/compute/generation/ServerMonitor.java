@@ -189,7 +189,8 @@ final class ServerMonitor {
                             checkpointSamples > SAMPLES_OF_A_CHECKPOINT,
                             pacing.walEnd(),
                             localDiskBytes(),
-                            heldBack()));
+                            heldBack(),
+                            node.cpu().withheld(node.files().run().pgdata(spec))));
         });
     }
 
@@ -200,7 +201,7 @@ final class ServerMonitor {
 
     /** Returns why the node lets the server use less than it wants. Health may show this, so it has no tenant's text. */
     private Optional<String> heldBack() {
-        return Optional.empty();
+        return node.cpu().heldBack(node.files().run().pgdata(spec));
     }
 
     /** The Safekeepers need many checkpoints while snapshots fail, to stay near their limit. So a plan soon expires. */

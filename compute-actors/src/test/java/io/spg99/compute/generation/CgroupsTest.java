@@ -32,11 +32,23 @@ class CgroupsTest {
         Profile profile = Profile.L1;
         Path group = Files.createDirectories(directory.resolve("cgroup/system.slice/spg99.service/db-3"));
         Files.writeString(group.resolve("memory.swap.max"), "max");
-        found("cpuset cpu memory").orElseThrow().limit("db-3", profile, 4711);
+        found("cpuset cpu memory").orElseThrow().limit("db-3", profile, false, 4711);
         assertEquals("0", Files.readString(group.resolve("memory.swap.max")));
         assertEquals("50000 100000", Files.readString(group.resolve("cpu.max")));
         assertEquals(String.valueOf(512L << 20), Files.readString(group.resolve("memory.max")));
         assertEquals("4711", Files.readString(group.resolve("cgroup.procs")));
+    }
+
+    @Test
+    void whenTheCpusAreBusy_thenTheNodeAndTheSystemDatabaseComeBeforeTenants() throws IOException {
+        Cgroups groups = found("cpu memory").orElseThrow();
+        Path service = directory.resolve("cgroup/system.slice/spg99.service");
+
+        groups.limit("db-3", Profile.L1, false, 4711);
+        groups.limit("system-2", Profile.L1, true, 4712);
+
+        assertEquals("1", Files.readString(service.resolve("db-3/cpu.weight")));
+        assertEquals("100", Files.readString(service.resolve("system-2/cpu.weight")));
     }
 
     @Test

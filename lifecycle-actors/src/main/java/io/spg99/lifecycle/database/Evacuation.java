@@ -177,7 +177,8 @@ public final class Evacuation {
                     offered(),
                     hosted,
                     states.ownBuilds(),
-                    states.memoryHere().map(MemoryLedger::room))));
+                    states.memoryHere().map(MemoryLedger::room),
+                    states.hasLightUseHere())));
         }
         return Behaviors.same();
     }

@@ -21,6 +21,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param hosted  the generations that were placed on it by the actors of other nodes
  * @param builds  the names of its PostgreSQL builds; an earlier release sends none
  * @param room    its memory; an earlier release sends none
+ * @param hasLightUse whether one of its databases is in use and needs little CPU time; an earlier release does not send it
  */
 public record NodeState(
         String name,
@@ -30,7 +31,8 @@ public record NodeState(
         Set<String> offered,
         Set<HostedRun> hosted,
         Set<String> builds,
-        Optional<Room> room)
+        Optional<Room> room,
+        boolean hasLightUse)
         implements LifecycleMessage {
 
     public NodeState {
@@ -38,6 +40,19 @@ public record NodeState(
         hosted = Set.copyOf(hosted);
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
         room = Objects.requireNonNullElse(room, Optional.empty());
+    }
+
+    /** Without its use. */
+    public NodeState(
+            String name,
+            ActorRef<GenerationHost.Request> host,
+            boolean open,
+            int shards,
+            Set<String> offered,
+            Set<HostedRun> hosted,
+            Set<String> builds,
+            Optional<Room> room) {
+        this(name, host, open, shards, offered, hosted, builds, room, false);
     }
 
     /** Without its memory. */
@@ -64,7 +79,7 @@ public record NodeState(
     }
 
     NodeState withHosted(Collection<HostedRun> runs) {
-        return new NodeState(name, host, open, shards, offered, Set.copyOf(runs), builds, room);
+        return new NodeState(name, host, open, shards, offered, Set.copyOf(runs), builds, room, hasLightUse);
     }
 
     /** This is a local address on the node itself. */

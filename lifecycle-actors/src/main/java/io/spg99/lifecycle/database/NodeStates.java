@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
@@ -34,6 +35,8 @@ public final class NodeStates implements PeerNodes {
 
     /** The databases that stay on this node during a drain, because no other node has memory for them. */
     private final Set<String> withoutRoom = ConcurrentHashMap.newKeySet();
+
+    private volatile BooleanSupplier ownLightUse = () -> false;
 
     /** For a node without PostgreSQL builds. */
     public NodeStates() {
@@ -92,6 +95,19 @@ public final class NodeStates implements PeerNodes {
         }
         // A node that is still starting has no state. It comes after all others anyway.
         return room(node).map(room -> Math.max(1, room.size() >> 20)).orElse(1L);
+    }
+
+    /** @param hasLightUse gives this node's {@link NodeState#hasLightUse}, without blocking */
+    public void reportLightUse(BooleanSupplier hasLightUse) {
+        ownLightUse = hasLightUse;
+    }
+
+    boolean hasLightUseHere() {
+        return ownLightUse.getAsBoolean();
+    }
+
+    public boolean peersHaveLightUse() {
+        return states.values().stream().anyMatch(state -> state.address().hasGlobalScope() && state.hasLightUse());
     }
 
     Set<String> ownBuilds() {

@@ -206,7 +206,8 @@ class WriterWatchTest {
                 checkpointHangs,
                 Optional.empty(),
                 0,
-                Optional.empty());
+                Optional.empty(),
+                Duration.ZERO);
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.spg99.compute.generation.Cgroups;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Checks that a compute node can enforce the CPU and memory of the databases' profiles. */
 record CgroupCheck(Target target) implements Check {
@@ -20,14 +21,18 @@ record CgroupCheck(Target target) implements Check {
         }
         Optional<Long> running = target.runningProcess();
         String who = running.isPresent() ? "the running node" : "a node that is started from this shell";
-        String missing = target.settings().getBoolean("spg99.compute.limit-memory")
-                ? "no CPU limit (the memory limit needs no cgroup)"
-                : "no CPU or memory limit";
+        if (Cgroups.areAvailableTo(running.orElse(ProcessHandle.current().pid()))) {
+            return List.of(ok(who + " can limit the CPU and memory of each database"));
+        }
+        List<String> off = Stream.of("spg99.compute.share-cpu", "spg99.compute.limit-memory")
+                .filter(setting -> !target.settings().getBoolean(setting))
+                .toList();
         return List.of(
-                Cgroups.areAvailableTo(running.orElse(ProcessHandle.current().pid()))
-                        ? ok(who + " can limit the CPU and memory of each database")
+                off.isEmpty()
+                        ? ok(who + " has no writable cgroup v2, so it limits the CPU and memory of databases by itself")
                         : warning(
-                                who + " has no writable cgroup v2, so databases have " + missing,
-                                "run it as the package's systemd service, or delegate a cgroup to it"));
+                                who + " has no writable cgroup v2, and has turned off " + String.join(" and ", off)
+                                        + ", so one database can take the whole machine",
+                                "remove that from the settings, run the node as the package's systemd service, or delegate a cgroup to it"));
     }
 }

@@ -52,7 +52,8 @@ final class LoadWatch {
             if (elapsed <= 0) {
                 return made;
             }
-            double used = Math.max(0, load.cpu().minus(before.load().cpu()).toNanos() / 1e9);
+            double used =
+                    Math.max(0, wantedCpu(load).minus(wantedCpu(before.load())).toNanos() / 1e9);
             boolean evicts = load.evicted() > before.load().evicted();
             LoadSample sample = new LoadSample(
                     now,
@@ -75,6 +76,11 @@ final class LoadWatch {
             samples.removeFirst();
         }
         return made;
+    }
+
+    /** A writer that gives way to others may use less than its size, although it needs a larger one. */
+    private static Duration wantedCpu(GenerationEvent.Load load) {
+        return load.cpu().plus(load.withheldCpu());
     }
 
     List<LoadSample> samples() {

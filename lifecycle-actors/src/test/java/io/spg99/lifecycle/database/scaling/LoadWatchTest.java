@@ -55,6 +55,29 @@ class LoadWatchTest {
     }
 
     @Test
+    void givenAWriterThatIsHeldBack_thenItsLoadIsWhatItWouldHaveUsed() {
+        for (int second = 0; second < 2; second++) {
+            GenerationEvent.Load load = new GenerationEvent.Load(
+                    2,
+                    Duration.ofMillis(250L * second),
+                    0,
+                    0,
+                    0,
+                    false,
+                    Optional.empty(),
+                    Optional.empty(),
+                    false,
+                    Optional.empty(),
+                    0,
+                    Optional.of("limited"),
+                    Duration.ofSeconds(second));
+            watch.add(load, 0, START.plusSeconds(second));
+        }
+
+        assertEquals(List.of(1.25), cpus());
+    }
+
+    @Test
     void aReportStandsForEachSecondSinceTheLastOne() {
         load(0, 0, 0);
         load(1, 500, 0);

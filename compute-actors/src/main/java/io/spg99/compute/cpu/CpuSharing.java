@@ -1,0 +1,202 @@
+package io.spg99.compute.cpu;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the CPU time of a node's busy servers while other databases are in use. One thread reads what the servers report,
+ * and writes what {@link Division} decides. Nothing is limited before {@link #start}. It is thread-safe.
+ */
+public final class CpuSharing implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CpuSharing.class);
+
+    /** While the servers are busy, a neighbour's first transaction is noticed within this time. */
+    private static final Duration BUSY_INTERVAL = Duration.ofMillis(200);
+
+    private static final Duration CALM_INTERVAL = Duration.ofSeconds(1);
+
+    /** @param size the CPUs of the server's profile */
+    public record Owner(String tenant, String databaseId, double size) {}
+
+    private final Path root;
+    private final Map<Path, Account> accounts = new ConcurrentHashMap<>();
+
+    /** When each database began to start, for as long as that counts as use. */
+    private final Map<String, Long> starts = new ConcurrentHashMap<>();
+
+    private final Semaphore due = new Semaphore(0);
+    private volatile BooleanSupplier usedElsewhere = () -> false;
+    private volatile boolean running;
+    private volatile boolean busy;
+    private volatile boolean hasLightUse;
+
+    // Only the thread uses these.
+    private final Average machineUse = new Average();
+    private MachineCpus machine = new MachineCpus(1, 0);
+    private long machineReadAt;
+    private boolean hasWarned;
+
+    public CpuSharing() {
+        this(Path.of("/"));
+    }
+
+    /** @param root has the machine's {@code proc} and {@code sys} */
+    CpuSharing(Path root) {
+        this.root = root;
+    }
+
+    public void start() {
+        running = true;
+        Thread.ofPlatform().daemon().name("cpu-sharing").start(this::run);
+    }
+
+    /** @param hasLightUse says, without blocking, whether a database on another node has it and depends on this node */
+    public void alsoGiveWayTo(BooleanSupplier hasLightUse) {
+        usedElsewhere = hasLightUse;
+    }
+
+    /** Returns true if a database on this node is in use, and needs little CPU time. */
+    public boolean hasLightUse() {
+        return hasLightUse;
+    }
+
+    /** Makes busy servers give way at once. Does not block. */
+    public void onStart(String databaseId) {
+        if (starts.put(databaseId, System.nanoTime()) == null && busy && !hasLightUse) {
+            due.release();
+        }
+    }
+
+    /** Adds the server in this directory, which has a {@link CpuFile}. Blocks briefly. */
+    public void add(Path pgdata, Owner owner) {
+        remove(pgdata);
+        try {
+            accounts.put(pgdata, new Account(pgdata.toString(), owner, new CpuFile(pgdata), System.nanoTime()));
+        } catch (IOException e) {
+            LOG.warn("a server runs without a limit on its CPU time: directory={} reason={}", pgdata, e.toString());
+        }
+    }
+
+    /** Blocks briefly. */
+    public void remove(Path pgdata) {
+        Account account = accounts.remove(pgdata);
+        try {
+            if (account != null) {
+                account.close();
+            }
+        } catch (IOException e) {
+            LOG.debug("cannot close a server's file of CPU time: directory={}", pgdata, e);
+        }
+    }
+
+    /** Returns a sentence if the server's limit makes it wait at present. */
+    public Optional<String> heldBack(Path pgdata) {
+        return Optional.ofNullable(accounts.get(pgdata)).flatMap(Account::reason);
+    }
+
+    /** Returns about how much more CPU time the server would have used since its start without its limits. */
+    public Duration withheld(Path pgdata) {
+        return Optional.ofNullable(accounts.get(pgdata)).map(Account::withheld).orElse(Duration.ZERO);
+    }
+
+    /** The limits end by themselves. */
+    @Override
+    public void close() {
+        running = false;
+        due.release();
+    }
+
+    private void run() {
+        try {
+            while (running) {
+                divideOrWarn();
+                if (due.tryAcquire((busy ? BUSY_INTERVAL : CALM_INTERVAL).toMillis(), TimeUnit.MILLISECONDS)) {
+                    due.drainPermits();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void divideOrWarn() {
+        try {
+            divide(System.nanoTime());
+        } catch (IOException | RuntimeException e) {
+            if (!hasWarned) {
+                LOG.warn("cannot divide the CPU time among the databases: reason={}", e.toString());
+            }
+            hasWarned = true;
+        }
+    }
+
+    void divide(long now) throws IOException {
+        Map<Account, Division.Claim> inUse = new HashMap<>();
+        for (Account account : accounts.values()) {
+            tryOn(() -> account.read(now, machine.count()).ifPresent(claim -> inUse.put(account, claim)));
+        }
+        List<Division.Claim> claims = withStarts(List.copyOf(inUse.values()), now);
+        hasLightUse = claims.stream().anyMatch(claim -> !claim.waits() && claim.used() < Division.LIGHT);
+        busy = claims.stream().anyMatch(Division.Claim::waits)
+                || claims.stream().mapToDouble(Division.Claim::used).sum() >= Division.LIGHT;
+        Map<Division.Claim, Double> limits = Map.of();
+        if (busy) {
+            readMachine(now);
+            limits = Division.limits(claims, machine.count(), machineUse.cpus(), usedElsewhere.getAsBoolean());
+        }
+        for (Account account : accounts.values()) {
+            double limit = inUse.containsKey(account) ? limits.getOrDefault(inUse.get(account), 0.0) : 0;
+            tryOn(() -> account.limitTo(limit));
+        }
+    }
+
+    /** A database that is starting has no session yet, but a client waits for it. */
+    private List<Division.Claim> withStarts(List<Division.Claim> ofServers, long now) {
+        starts.values().removeIf(began -> now - began >= Account.IN_USE_FOR.toNanos());
+        Set<String> known = ofServers.stream().map(Division.Claim::databaseId).collect(Collectors.toSet());
+        List<Division.Claim> claims = new ArrayList<>(ofServers);
+        starts.keySet().stream()
+                .filter(id -> !known.contains(id))
+                .forEach(id -> claims.add(new Division.Claim(id, "", id, 1, 0, false)));
+        return claims;
+    }
+
+    /** The first reading after a calm time has nothing recent to compare with. */
+    private void readMachine(long now) throws IOException {
+        MachineCpus before = machine;
+        machine = MachineCpus.read(root);
+        long elapsed = now - machineReadAt;
+        machineReadAt = now;
+        if (before.busyNanos() > 0 && before.count() == machine.count() && elapsed < 2 * CALM_INTERVAL.toNanos()) {
+            machineUse.add(machine.busyNanos() - before.busyNanos(), elapsed);
+        }
+    }
+
+    private interface FileAccess {
+        void run() throws IOException;
+    }
+
+    /** A server may have ended meanwhile, which must not lift the limits of the others. */
+    private static void tryOn(FileAccess access) {
+        try {
+            access.run();
+        } catch (IOException e) {
+            LOG.debug("cannot use a server's file of CPU time", e);
+        }
+    }
+}

@@ -316,6 +316,15 @@ groups:
           summary: Checkpoints hang in {{ $value }} databases
           description: Such a database gets no snapshots, so its recovery takes longer and its commits will wait.
           runbook_url: operations/alerts.md#spg99checkpointshanging
+      - alert: Spg99GatewayFull
+        expr: spg99_database_problems{cause="gateway_full"} > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Gateway on {{ $labels.instance }} is full
+          description: Databases with many clients cannot log in. Health names the one that has most.
+          runbook_url: operations/alerts.md#spg99gatewayfull
       - alert: Spg99SlotAtRisk
         expr: spg99_slot_limit_ratio >= 0.5
         labels:

@@ -500,6 +500,18 @@ tests:
         exp_samples: [{labels: '{alertname="Spg99CheckpointsHanging", job="spg99"}', value: 1}]
       - {expr: *firing, eval_time: 50m}
 
+  - interval: 1m
+    input_series:
+      - series: 'spg99_database_problems{job="spg99", instance="db1", cause="gateway_full"}'
+        values: 0+0x9 1+0x39 0+0x10
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="Spg99GatewayFull", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
   # A Safekeeper that is down raises only its own alert.
   - interval: 1m
     input_series:

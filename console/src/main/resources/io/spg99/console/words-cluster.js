@@ -21,6 +21,7 @@ const CLUSTER_WORDS = {
     fix_writer_unreachable: 'Check the network and the firewall between the Gateway and the writer.',
     fix_safekeeper_missing: 'Check that Safekeeper’s disk, and its network to the writer. Stop no other Safekeeper meanwhile.',
     fix_checkpoints_hang: 'Check the disk of the writer’s machine, and replace the writer.',
+    fix_gateway_full: 'Find the application that leaves its connections open.',
     fix_standby_missing: 'The database’s page shows the cause.',
     fix_disk:
       'If writes fail, read the kernel’s log. Otherwise free some space or enlarge the disk. On a Safekeeper, also check the snapshot and archive lag below.',
@@ -131,6 +132,7 @@ const CLUSTER_WORDS = {
     fix_writer_unreachable: 'Проверьте сеть и межсетевой экран между шлюзом и основным сервером.',
     fix_safekeeper_missing: 'Проверьте диск этого Safekeeper и его связь с основным сервером. Пока не останавливайте другие Safekeeper.',
     fix_checkpoints_hang: 'Проверьте диск машины основного сервера и замените этот сервер.',
+    fix_gateway_full: 'Найдите приложение, которое не закрывает соединения.',
     fix_standby_missing: 'Причина показана на странице базы данных.',
     fix_disk:
       'Если запись не работает, прочитайте журнал ядра. Иначе освободите место или увеличьте диск. Для Safekeeper проверьте ниже отставание снимков и архива.',

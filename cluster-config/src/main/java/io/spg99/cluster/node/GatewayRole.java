@@ -6,8 +6,10 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.server.GatewayServer;
 import io.spg99.gateway.server.GatewaySettings;
+import io.spg99.lifecycle.database.DatabaseProblems;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.metrics.MeterBook;
+import io.spg99.storage.share.Shares;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -102,6 +104,18 @@ final class GatewayRole {
                 node.system(), settings, tenants, databases, node.resources().meters());
         joined.accept(node.settings().secrets().apiMark());
         server = joined;
+        node.resources()
+                .databaseProblems()
+                .watch(
+                        DatabaseProblems.Cause.GATEWAY_FULL,
+                        () -> joined.largestIfFull().map(GatewayRole::fillsGateway));
+    }
+
+    private static DatabaseProblems.Affected fillsGateway(Shares.Holding largest) {
+        return new DatabaseProblems.Affected(
+                largest.holder().database(),
+                "it has %d clients on a Gateway that is full, so its further logins are refused"
+                        .formatted(largest.amount()));
     }
 
     void renewLeases() {

@@ -48,7 +48,7 @@ public final class SubscriptionProbe {
         }
         return login(database.spec())
                 .thenCompose(login -> runner.run(
-                        login.user(),
+                        login,
                         0,
                         () -> CompletableFuture.completedStage(
                                 new SqlRequest(login, STATE, new SqlEgress(Optional.of(mark), Meter.NONE))),

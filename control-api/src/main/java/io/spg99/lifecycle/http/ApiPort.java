@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.failedStage;
 
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.storage.share.Shares;
 import io.spg99.storage.time.ClusterClock;
 import java.net.BindException;
 import java.time.Duration;
@@ -26,7 +27,7 @@ public final class ApiPort {
 
     private static final int MOST_CONNECTIONS = 1024;
 
-    /** Connections beyond the limit that are accepted, only to be told so. */
+    /** Connections beyond the limit and its reserve that are accepted, only to be told so. */
     private static final int MOST_REFUSED = 256;
 
     private final AtomicReference<HttpApi> api;
@@ -47,7 +48,7 @@ public final class ApiPort {
                 .orElse(server)
                 .adaptSettings(http -> adapt(http, system, settings))
                 .bindFlow(Flow.fromMaterializer((materializer, attributes) ->
-                        limit.admit(HttpApi.connection(api::get)).map(ApiPort::dated)))
+                        HttpApi.connection(api::get, limit.connect()).map(ApiPort::dated)))
                 .thenApply(binding -> new ApiPort(api, binding))
                 .exceptionallyCompose(failure -> failedStage(notBound(settings, failure)));
     }
@@ -59,7 +60,7 @@ public final class ApiPort {
 
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {
         return http.withServerHeader(Optional.empty())
-                .withMaxConnections(MOST_CONNECTIONS + MOST_REFUSED)
+                .withMaxConnections(MOST_CONNECTIONS + (int) Shares.usualReserve(MOST_CONNECTIONS) + MOST_REFUSED)
                 .withRemoteAddressAttribute(true)
                 .withParsingErrorHandler(ParseErrors.class.getName())
                 .withTerminationDeadlineExceededResponse(Responses.outcomeUnknown("the server stopped"))

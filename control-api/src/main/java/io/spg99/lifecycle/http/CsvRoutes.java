@@ -80,12 +80,10 @@ final class CsvRoutes {
                     .thenApply(json -> new SqlBody(request, json.toArray()).statement())
                     .thenApply(query -> new SqlRequest(login, CsvExport.work(query), egress));
         };
-        return sql.runner()
-                .export(login.user(), bytes, read, ClientGone.of(http))
-                .thenCompose(answer -> switch (answer) {
-                    case CsvExport.Begun begun -> CompletableFuture.completedStage(file(begun.csv(), egress));
-                    case CsvExport.NotBegun refused -> respond(http, admitted.get(), refused.why(), egress);
-                });
+        return sql.runner().export(login, bytes, read, ClientGone.of(http)).thenCompose(answer -> switch (answer) {
+            case CsvExport.Begun begun -> CompletableFuture.completedStage(file(begun.csv(), egress));
+            case CsvExport.NotBegun refused -> respond(http, admitted.get(), refused.why(), egress);
+        });
     }
 
     private static HttpResponse file(Source<ByteString, ?> csv, SqlEgress egress) {
@@ -121,7 +119,7 @@ final class CsvRoutes {
             return upload(request, login, egress);
         };
         return sql.runner()
-                .load(login.user(), read, ClientGone.of(http))
+                .load(login, read, ClientGone.of(http))
                 .thenCompose(outcome -> respond(http, admitted.get(), outcome, egress));
     }
 

@@ -161,7 +161,7 @@ final class DiffRoutes {
     }
 
     private CompletionStage<HttpResponse> compare(ApiRequest request, Tenant tenant, Side before, Side after) {
-        CompletableFuture<SchemaDiff> job = jobs.start(request.address(), tenant, tunnel -> {
+        CompletableFuture<SchemaDiff> job = jobs.start(request.address(), tenant, request.path("database"), tunnel -> {
             PgDump program = PgDump.find(postgresHome);
             return SchemaDiff.between(read(program, tunnel, before), read(program, tunnel, after));
         });

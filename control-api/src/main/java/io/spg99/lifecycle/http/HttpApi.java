@@ -177,7 +177,8 @@ public final class HttpApi {
      *
      * @param current what answers the next one
      */
-    static Flow<HttpRequest, HttpResponse, NotUsed> connection(Supplier<HttpApi> current) {
+    static Flow<HttpRequest, HttpResponse, NotUsed> connection(
+            Supplier<HttpApi> current, ConnectionLimit.Client client) {
         ClientGone gone = new ClientGone();
         return Flow.of(HttpRequest.class)
                 .watchTermination((nothing, ended) -> {
@@ -187,7 +188,11 @@ public final class HttpApi {
                 // The next one is asked for while the last is worked on: otherwise nobody would see the connection end
                 // meanwhile.
                 .buffer(1, OverflowStrategy.backpressure())
-                .mapAsync(1, request -> current.get().handle(gone.begin(request)));
+                .mapAsync(1, request -> client.answer(gone.begin(request), current.get()::handle))
+                .watchTermination((nothing, ended) -> {
+                    ended.whenComplete((done, failure) -> client.close());
+                    return nothing;
+                });
     }
 
     private CompletionStage<HttpResponse> handle(HttpRequest request) {

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.operation.OwnerSessions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlLogin;
+import io.spg99.storage.share.Shares;
 import java.net.InetAddress;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -45,13 +46,13 @@ final class JobServices implements OwnerSessions {
     @Override
     public <T> CompletableFuture<T> run(
             Tenant tenant, String database, Optional<InetAddress> client, OwnerSessions.Work<T> work) {
-        return start(client, tenant, inSession(database, work));
+        return start(client, tenant, database, inSession(database, work));
     }
 
     /** The same in a session that no function or view of the database can make writable. */
     <T> CompletableFuture<T> read(
             Tenant tenant, String database, Optional<InetAddress> client, OwnerSessions.Work<T> work) {
-        return start(client, tenant, ReadOnlyMode::requestIn, inSession(database, work));
+        return start(client, tenant, database, ReadOnlyMode::requestIn, inSession(database, work));
     }
 
     private static <T> TunnelWork<T> inSession(String database, OwnerSessions.Work<T> work) {
@@ -67,14 +68,18 @@ final class JobServices implements OwnerSessions {
      *
      * @throws Refused if too many jobs wait
      */
-    <T> CompletableFuture<T> start(Optional<InetAddress> client, Tenant tenant, TunnelWork<T> work) {
-        return start(client, tenant, UnaryOperator.identity(), work);
+    <T> CompletableFuture<T> start(Optional<InetAddress> client, Tenant tenant, String database, TunnelWork<T> work) {
+        return start(client, tenant, database, UnaryOperator.identity(), work);
     }
 
     private <T> CompletableFuture<T> start(
-            Optional<InetAddress> client, Tenant tenant, UnaryOperator<SqlLogin> mode, TunnelWork<T> work) {
+            Optional<InetAddress> client,
+            Tenant tenant,
+            String database,
+            UnaryOperator<SqlLogin> mode,
+            TunnelWork<T> work) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
-        CompletableFuture<T> result = jobs.submit(tenant.id(), () -> {
+        CompletableFuture<T> result = jobs.submit(new Shares.Holder(tenant.id(), database), () -> {
                     GatewayTunnel tunnel =
                             new GatewayTunnel(sql.runner().system(), sql.runner(), mode.apply(login(client, tenant)));
                     // An interrupt does not end a wait for a statement, but the end of its connection does.

@@ -53,11 +53,12 @@ final class SqlResponses {
                         + settings.timeLimit().toSeconds()
                         + " s, and nothing was changed: for work that takes longer, connect with a PostgreSQL driver");
             case TOO_MANY_OF_USER ->
-                ApiError.tooMany("this user already has " + settings.maxRunningPerUser()
-                        + " requests in progress, which is the limit: wait for their answers");
+                ApiError.tooMany(
+                        "this user already has " + settings.maxRunningPerUser()
+                                + " requests in progress, which is the limit, and this database has its share: wait for their answers");
             case TOO_MANY, NO_MEMORY ->
                 ApiError.tooMany(
-                        "the server is busy with other requests, and nothing was changed: try again in a moment");
+                        "the server is busy with other requests, of which this database has its share, and nothing was changed: try again in a moment");
         };
     }
 

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.sql.SqlRequest;
 import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.lifecycle.sql.SqlSettings;
 import io.spg99.lifecycle.sql.SqlWork;
+import io.spg99.storage.share.Shares;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
@@ -63,13 +63,14 @@ final class SqlRoutes {
     private final Catalog catalog;
     private final SqlRunner runner;
     private final Materializer materializer;
-    private final AtomicInteger tunnels = new AtomicInteger();
+    private final Shares tunnels;
 
     private SqlRoutes(ActorSystem<?> system, ApiServices services, SqlRunner runner, Materializer materializer) {
         this.system = system;
         this.services = services;
         this.catalog = services.catalog();
         this.runner = runner;
+        this.tunnels = new Shares(runner.settings().maxTunnels());
         this.materializer = materializer;
     }
 
@@ -216,7 +217,7 @@ final class SqlRoutes {
             });
         };
         CompletableFuture<Void> gone = ClientGone.of(http).toCompletableFuture();
-        return runner.run(login.user(), bytes, read, gone)
+        return runner.run(login, bytes, read, gone)
                 .thenApply(outcome -> AuditedRequest.ended(http, outcome))
                 .thenCompose(outcome -> admitted.get()
                         ? idempotency.settle(outcome, SqlResponses.of(outcome, settings))
@@ -247,19 +248,18 @@ final class SqlRoutes {
                 .getAttribute(AttributeKeys.webSocketUpgrade)
                 .orElseThrow(() -> ApiError.notFound("this path is for WebSockets that carry PostgreSQL's protocol:"
                         + " GET /v2/openapi.json describes the API"));
-        int maxTunnels = runner.settings().maxTunnels();
-        if (tunnels.incrementAndGet() > maxTunnels) {
-            tunnels.decrementAndGet();
-            throw ApiError.tooMany(
-                    "the limit of " + maxTunnels + " WebSockets is reached: close some, or try again later");
-        }
+        // It counts for its address until the client has named its database.
+        Shares.Place place = tunnels.takeOne(new Shares.Holder(
+                        "", request.address().map(InetAddress::getHostAddress).orElse("")))
+                .orElseThrow(() -> ApiError.tooMany("the limit of "
+                        + runner.settings().maxTunnels() + " WebSockets is reached: close some, or try again later"));
         Flow<Message, Message, NotUsed> messages = Flow.of(Message.class)
                 .watchTermination((nothing, ended) -> {
-                    ended.whenComplete((done, failure) -> tunnels.decrementAndGet());
+                    ended.whenComplete((done, failure) -> place.close());
                     return nothing;
                 })
                 .flatMapConcat(message -> message.asBinaryMessage().getStreamedData())
-                .via(runner.tunnel(clientOption(request.address())))
+                .via(runner.tunnel(clientOption(request.address()), place::moveTo))
                 .map(BinaryMessage::create);
         return CompletableFuture.completedStage(upgrade.handleMessagesWith(messages));
     }

@@ -3,11 +3,11 @@ package io.spg99.lifecycle.http;
 import com.typesafe.config.Config;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.gateway.login.AddressRanges;
+import io.spg99.storage.share.Shares;
 import io.spg99.storage.thread.Blocking;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
@@ -22,7 +22,7 @@ final class SubscriptionSourceRoutes {
     record Verdict(boolean allowed, Optional<String> reason) {}
 
     private final SourcePolicy policy;
-    private final Semaphore free = new Semaphore(AT_ONCE);
+    private final Shares lookUps = new Shares(AT_ONCE);
 
     SubscriptionSourceRoutes(Config config) {
         AddressRanges allowed = AddressRanges.parse(config.getStringList(SourcePolicy.SETTING));
@@ -35,11 +35,11 @@ final class SubscriptionSourceRoutes {
 
     private CompletionStage<HttpResponse> check(ApiRequest request) {
         String host = request.query("host").orElse("");
-        if (!free.tryAcquire()) {
-            throw ApiError.unavailable("too many host names are being resolved; try again");
-        }
+        Shares.Place place = lookUps.takeOne(
+                        new Shares.Holder(request.key().tenantId().orElse(""), host))
+                .orElseThrow(() -> ApiError.unavailable("too many host names are being resolved; try again"));
         return Blocking.run(task -> Thread.ofPlatform().daemon().start(task), () -> verdict(host))
-                .whenComplete((verdict, failure) -> free.release())
+                .whenComplete((verdict, failure) -> place.close())
                 .thenApply(verdict -> Responses.ok(verdict));
     }
 

@@ -99,18 +99,19 @@ final class TableRestoreRoutes {
         TemporaryBranches.Branch branch = jobs.branches().plan(found.row(), source, TABLE);
         TableRestore begun = TableRestore.begun(services.secrets().id(), copy.table(), branch.name());
         return rows.write(found.id(), begun).thenApply(stored -> {
-            CompletableFuture<TableRestore.Result> job = jobs.start(request.address(), found.tenant(), tunnel -> {
-                try (branch) {
-                    branch.create();
-                    return TableCopy.run(
-                            tunnel,
-                            branch.name(),
-                            presentName(found),
-                            copy,
-                            () -> requireSameMask(found),
-                            () -> beginCommit(begun));
-                }
-            });
+            CompletableFuture<TableRestore.Result> job =
+                    jobs.start(request.address(), found.tenant(), request.path("database"), tunnel -> {
+                        try (branch) {
+                            branch.create();
+                            return TableCopy.run(
+                                    tunnel,
+                                    branch.name(),
+                                    presentName(found),
+                                    copy,
+                                    () -> requireSameMask(found),
+                                    () -> beginCommit(begun));
+                        }
+                    });
             CompletableFuture<TableRestore> outcome = job.orTimeout(LIMIT_HOURS, TimeUnit.HOURS)
                     .thenApply(begun::completed)
                     .exceptionally(failure -> failed(begun, Refused.cause(failure)));

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.job;
 
+import io.spg99.storage.share.Shares.Holder;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -10,7 +10,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 
-/** Runs a limited number of jobs at a time. One tenant gets at most half of the places. */
+/**
+ * Runs a limited number of jobs at a time. One tenant gets half of the places. A database without a job may exceed that
+ * half by one place, and a tenant without a job may exceed the whole by one.
+ */
 public final class Jobs {
 
     private static final int MAX_RUNNING = 4;
@@ -20,26 +23,31 @@ public final class Jobs {
 
     private final String threadName;
 
-    /** The tenant of each job. Both lists are guarded by this. */
-    private final List<String> accepted = new ArrayList<>();
+    /** The holder of each job. Both lists are guarded by this. */
+    private final List<Holder> accepted = new ArrayList<>();
 
-    private final List<String> running = new ArrayList<>();
+    private final List<Holder> running = new ArrayList<>();
 
     public Jobs(String threadName) {
         this.threadName = threadName;
+    }
+
+    /** Like the other method, for a job that names no database. */
+    public <T> Optional<CompletableFuture<T>> submit(String tenant, Callable<T> job) {
+        return submit(new Holder(tenant, ""), job);
     }
 
     /**
      * Returns empty if too many jobs wait. A caller that completes the result, for example by a timeout, interrupts
      * the job.
      */
-    public synchronized <T> Optional<CompletableFuture<T>> submit(String tenant, Callable<T> job) {
-        if (!hasRoom(accepted, tenant, MAX_ACCEPTED)) {
+    public synchronized <T> Optional<CompletableFuture<T>> submit(Holder holder, Callable<T> job) {
+        if (!hasRoom(accepted, holder, MAX_ACCEPTED)) {
             return Optional.empty();
         }
-        accepted.add(tenant);
+        accepted.add(holder);
         CompletableFuture<T> result = new CompletableFuture<>();
-        Thread thread = Thread.ofPlatform().daemon().name(threadName).start(() -> run(tenant, job, result));
+        Thread thread = Thread.ofPlatform().daemon().name(threadName).start(() -> run(holder, job, result));
         result.whenComplete((value, failure) -> {
             if (!thread.equals(Thread.currentThread())) {
                 thread.interrupt();
@@ -48,34 +56,38 @@ public final class Jobs {
         return Optional.of(result);
     }
 
-    private <T> void run(String tenant, Callable<T> job, CompletableFuture<T> result) {
+    private <T> void run(Holder holder, Callable<T> job, CompletableFuture<T> result) {
         try {
-            awaitTurn(tenant);
+            awaitTurn(holder);
             try {
                 result.complete(job.call());
             } finally {
-                leave(running, tenant);
+                leave(running, holder);
             }
         } catch (Throwable e) {
             result.completeExceptionally(e);
         } finally {
-            leave(accepted, tenant);
+            leave(accepted, holder);
         }
     }
 
-    private static boolean hasRoom(List<String> places, String tenant, int limit) {
-        return places.size() < limit && Collections.frequency(places, tenant) < limit / 2;
+    private static boolean hasRoom(List<Holder> places, Holder holder, int limit) {
+        long ofTenant = places.stream()
+                .filter(other -> other.tenant().equals(holder.tenant()))
+                .count();
+        return places.size() < limit + (ofTenant == 0 ? 1 : 0)
+                && ofTenant < limit / 2 + (places.contains(holder) ? 0 : 1);
     }
 
-    private synchronized void awaitTurn(String tenant) throws InterruptedException {
-        while (!hasRoom(running, tenant, MAX_RUNNING)) {
+    private synchronized void awaitTurn(Holder holder) throws InterruptedException {
+        while (!hasRoom(running, holder, MAX_RUNNING)) {
             wait();
         }
-        running.add(tenant);
+        running.add(holder);
     }
 
-    private synchronized void leave(List<String> places, String tenant) {
-        places.remove(tenant);
+    private synchronized void leave(List<Holder> places, Holder holder) {
+        places.remove(holder);
         notifyAll();
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.sql;
 
 import io.spg99.gateway.wire.BackendMessage;
+import io.spg99.storage.share.Shares;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
@@ -76,23 +78,28 @@ public final class SqlRunner {
 
     /** @param added entries that are added to the client's startup packet */
     public Flow<ByteString, ByteString, ?> tunnel(Map<String, String> added) {
-        return TunnelLogin.flow(gateway.connection(), added);
+        return tunnel(added, holder -> true);
+    }
+
+    /** @param hasRoom is asked once the client has named its user and its database */
+    public Flow<ByteString, ByteString, ?> tunnel(Map<String, String> added, Predicate<Shares.Holder> hasRoom) {
+        return TunnelLogin.flow(gateway.connection(), added, hasRoom);
     }
 
     /**
-     * @param user         of PostgreSQL, whose request counts as
+     * @param login        names the user and the database for which the request counts
      * @param requestBytes that the request takes in memory
      * @param reader       reads it, once there is room for it
      * @param abandoned    completes if nobody waits for the answer any more: what runs is cancelled then
      * @return fails only as {@code reader} does
      */
     public CompletionStage<SqlOutcome> run(
-            String user,
+            SqlLogin login,
             long requestBytes,
             Supplier<CompletionStage<SqlRequest>> reader,
             CompletionStage<?> abandoned) {
         return admit(
-                user,
+                login,
                 requestBytes,
                 reader,
                 refusal -> refusal,
@@ -102,11 +109,11 @@ public final class SqlRunner {
 
     /** As {@link #run}, for a request with the work of {@link CsvExport#work}. */
     public CompletionStage<CsvExport.Answer> export(
-            String user,
+            SqlLogin login,
             long requestBytes,
             Supplier<CompletionStage<SqlRequest>> reader,
             CompletionStage<?> abandoned) {
-        return admit(user, requestBytes + STREAM_BYTES, reader, CsvExport.NotBegun::new, (request, slot) -> {
+        return admit(login, requestBytes + STREAM_BYTES, reader, CsvExport.NotBegun::new, (request, slot) -> {
             CsvExport export = new CsvExport(materializer);
             return export.answer(start(request, slot, export, abandoned).outcome());
         });
@@ -117,23 +124,55 @@ public final class SqlRunner {
 
     /** As {@link #run}. If {@code reader} succeeds, its file is read to the end. */
     public CompletionStage<SqlOutcome> load(
-            String user, Supplier<CompletionStage<Upload>> reader, CompletionStage<?> abandoned) {
-        return admit(user, STREAM_BYTES, reader, refusal -> refusal, (upload, slot) -> {
+            SqlLogin login, Supplier<CompletionStage<Upload>> reader, CompletionStage<?> abandoned) {
+        return admit(login, STREAM_BYTES, reader, refusal -> refusal, (upload, slot) -> {
             CsvImport load = new CsvImport(upload.file());
             SqlExchange exchange = start(upload.request(), slot, load, abandoned);
             return load.feed(exchange.outcome(), exchange::stop, materializer);
         });
     }
 
+    /** Counts all of the user's databases as one. Use the method that takes a {@link SqlLogin}. */
+    @Deprecated
+    public CompletionStage<SqlOutcome> run(
+            String user,
+            long requestBytes,
+            Supplier<CompletionStage<SqlRequest>> reader,
+            CompletionStage<?> abandoned) {
+        return run(inAnyDatabase(user), requestBytes, reader, abandoned);
+    }
+
+    /** Counts all of the user's databases as one. Use the method that takes a {@link SqlLogin}. */
+    @Deprecated
+    public CompletionStage<CsvExport.Answer> export(
+            String user,
+            long requestBytes,
+            Supplier<CompletionStage<SqlRequest>> reader,
+            CompletionStage<?> abandoned) {
+        return export(inAnyDatabase(user), requestBytes, reader, abandoned);
+    }
+
+    /** Counts all of the user's databases as one. Use the method that takes a {@link SqlLogin}. */
+    @Deprecated
+    public CompletionStage<SqlOutcome> load(
+            String user, Supplier<CompletionStage<Upload>> reader, CompletionStage<?> abandoned) {
+        return load(inAnyDatabase(user), reader, abandoned);
+    }
+
+    private static SqlLogin inAnyDatabase(String user) {
+        return new SqlLogin(user, "", "", Map.of());
+    }
+
     /** @param begin must see to it that the slot is closed */
     private <R, T> CompletionStage<T> admit(
-            String user,
+            SqlLogin login,
             long requestBytes,
             Supplier<CompletionStage<R>> reader,
             Function<SqlOutcome, T> refuse,
             BiFunction<R, SqlSlots.Slot, CompletionStage<T>> begin) {
         CompletableFuture<T> refused = new CompletableFuture<>();
-        Optional<SqlSlots.Slot> taken = slots.take(user, why -> refused.complete(refuse.apply(why)));
+        Optional<SqlSlots.Slot> taken =
+                slots.take(login.user(), login.database(), why -> refused.complete(refuse.apply(why)));
         if (taken.isEmpty()) {
             return refused;
         }

@@ -1,66 +1,74 @@
 package io.spg99.lifecycle.sql;
 
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.storage.share.Shares;
+import io.spg99.storage.share.Shares.Holder;
+import io.spg99.storage.share.Shares.Place;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** How many requests are under way, whose they are, and how much memory they hold. Threads of many streams come here. */
+/**
+ * How many requests are under way, whose they are, and how much memory they hold. Each limit has a reserve for those who
+ * hold little. Threads of many streams come here.
+ */
 final class SqlSlots {
-
     private final SqlSettings settings;
-    private final Map<String, Integer> runningByUser = new HashMap<>();
-    private int running;
-    private long memoryBytes;
+    private final Shares running;
+    private final Shares memory;
+
+    /** A tenant's databases have the same user, so they also share that user's limit. */
+    private final Map<String, Shares> runningByUser = new HashMap<>();
 
     SqlSlots(SqlSettings settings) {
         this.settings = settings;
+        this.running = new Shares(settings.maxRunning());
+        this.memory = new Shares(settings.maxMemoryBytes());
     }
 
     /** A request's place among the others, until it is closed. */
     final class Slot implements AutoCloseable {
         private final String user;
-        private long held;
+        private final Place amongAll;
+        private final Place ofUser;
+        private final Place bytes;
 
-        private Slot(String user) {
+        private Slot(String user, String database) {
+            Holder holder = TenantDirectory.holderOf(user, database);
             this.user = user;
+            this.amongAll = running.place(holder);
+            this.ofUser = runningByUser
+                    .computeIfAbsent(user, name -> new Shares(settings.maxRunningPerUser()))
+                    .place(new Holder(holder.database(), ""));
+            this.bytes = memory.place(holder);
         }
 
         /** Whether there is room for so much more. */
-        boolean hold(long bytes) {
-            synchronized (SqlSlots.this) {
-                if (memoryBytes + bytes > settings.maxMemoryBytes()) {
-                    return false;
-                }
-                memoryBytes += bytes;
-                held += bytes;
-                return true;
-            }
+        boolean hold(long more) {
+            return bytes.take(more);
         }
 
         @Override
         public void close() {
             synchronized (SqlSlots.this) {
-                running--;
-                runningByUser.merge(user, -1, (before, one) -> before == 1 ? null : before - 1);
-                memoryBytes -= held;
-                held = 0;
+                amongAll.close();
+                ofUser.close();
+                bytes.close();
+                runningByUser.computeIfPresent(user, (name, shares) -> shares.used() == 0 ? null : shares);
             }
         }
     }
 
     /** @param refused takes the reason if there is no place */
-    synchronized Optional<Slot> take(String user, Consumer<SqlOutcome> refused) {
-        if (running >= settings.maxRunning()) {
-            refused.accept(SqlOutcome.Limited.TOO_MANY);
-            return Optional.empty();
+    synchronized Optional<Slot> take(String user, String database, Consumer<SqlOutcome> refused) {
+        Slot slot = new Slot(user, database);
+        boolean userHasRoom = slot.ofUser.take(1);
+        if (userHasRoom && slot.amongAll.take(1)) {
+            return Optional.of(slot);
         }
-        if (runningByUser.getOrDefault(user, 0) >= settings.maxRunningPerUser()) {
-            refused.accept(SqlOutcome.Limited.TOO_MANY_OF_USER);
-            return Optional.empty();
-        }
-        running++;
-        runningByUser.merge(user, 1, Integer::sum);
-        return Optional.of(new Slot(user));
+        slot.close();
+        refused.accept(userHasRoom ? SqlOutcome.Limited.TOO_MANY : SqlOutcome.Limited.TOO_MANY_OF_USER);
+        return Optional.empty();
     }
 }

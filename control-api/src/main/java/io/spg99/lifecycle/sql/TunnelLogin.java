@@ -3,6 +3,7 @@ package io.spg99.lifecycle.sql;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.wire.BackendMessage;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Decoded;
@@ -12,10 +13,12 @@ import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.gateway.wire.StartupDecoder;
 import io.spg99.gateway.wire.StartupPacket;
+import io.spg99.storage.share.Shares;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.BidiShape;
 import org.apache.pekko.stream.Inlet;
@@ -49,6 +52,11 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
 
     private static final int MAX_LOGIN_MESSAGE = 65_536;
 
+    private static final SqlError TOO_MANY = new SqlError(
+            "53300",
+            "sorry, too many clients already: the limit of WebSockets is reached, and this database has its share",
+            "Close the connections that the application no longer uses, or retry when others have ended.");
+
     private final Inlet<ByteString> fromClient = Inlet.create("fromClient");
     private final Outlet<ByteString> toGateway = Outlet.create("toGateway");
     private final Inlet<ByteString> fromGateway = Inlet.create("fromGateway");
@@ -57,13 +65,16 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
             new BidiShape<>(fromClient, toGateway, fromGateway, toClient);
 
     private final Map<String, String> added;
+    private final Predicate<Shares.Holder> hasRoom;
 
-    private TunnelLogin(Map<String, String> added) {
+    private TunnelLogin(Map<String, String> added, Predicate<Shares.Holder> hasRoom) {
+        this.hasRoom = hasRoom;
         this.added = added;
     }
 
-    static Flow<ByteString, ByteString, ?> flow(Flow<ByteString, ByteString, ?> gateway, Map<String, String> added) {
-        return BidiFlow.fromGraph(new TunnelLogin(added)).join(gateway);
+    static Flow<ByteString, ByteString, ?> flow(
+            Flow<ByteString, ByteString, ?> gateway, Map<String, String> added, Predicate<Shares.Holder> hasRoom) {
+        return BidiFlow.fromGraph(new TunnelLogin(added, hasRoom)).join(gateway);
     }
 
     @Override
@@ -188,6 +199,12 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
                 case StartupPacket.UnsupportedVersion version ->
                     refuse(new SqlError("0A000", "unsupported frontend protocol: server supports 3.0 to 3.2"));
                 case StartupPacket.Startup startup -> {
+                    if (!hasRoom.test(TenantDirectory.holderOf(
+                            startup.parameters().getOrDefault("user", ""),
+                            startup.parameters().getOrDefault("database", "")))) {
+                        refuse(TOO_MANY);
+                        return;
+                    }
                     phase = Phase.PASSWORD;
                     Map<String, String> parameters = new LinkedHashMap<>(startup.parameters());
                     parameters.putAll(added);

@@ -2,9 +2,13 @@ package io.spg99.lifecycle.job;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.storage.share.Shares.Holder;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -30,5 +34,35 @@ class JobsTest {
                         .until(() -> jobs.submit("busy", () -> "done"), Optional::isPresent)
                         .orElseThrow()
                         .get());
+    }
+
+    @Test
+    void givenOneDatabaseHasItsTenantsPlaces_whenItsSiblingAndOtherTenantsSubmit_thenTheyRun() throws Exception {
+        Jobs jobs = new Jobs("test");
+        CountDownLatch running = new CountDownLatch(4);
+        Callable<Object> endless = () -> {
+            running.countDown();
+            return Jobs.await(new CompletableFuture<Object>());
+        };
+        List<CompletableFuture<Object>> stuck = new ArrayList<>();
+        for (int count = 0; count < 64; count++) {
+            stuck.add(jobs.submit(new Holder("busy", "shop"), endless).orElseThrow());
+        }
+        Awaitility.await("two jobs run").until(() -> running.getCount() == 2);
+        assertEquals(
+                "done",
+                jobs.submit(new Holder("busy", "blog"), () -> "done")
+                        .orElseThrow()
+                        .get());
+
+        stuck.add(jobs.submit(new Holder("second", "app"), endless).orElseThrow());
+        stuck.add(jobs.submit(new Holder("second", "app"), endless).orElseThrow());
+        running.await();
+        assertEquals(
+                "done",
+                jobs.submit(new Holder("third", "app"), () -> "done")
+                        .orElseThrow()
+                        .get());
+        stuck.forEach(job -> job.cancel(true));
     }
 }

@@ -32,7 +32,7 @@ class SqlExchangeTest {
     private static final BitSet TEXT = new BitSet();
 
     private final SqlSlots slots = new SqlSlots(SETTINGS);
-    private final SqlSlots.Slot slot = slots.take("ada", refused -> {}).orElseThrow();
+    private final SqlSlots.Slot slot = slots.take("ada", "app", refused -> {}).orElseThrow();
 
     private SqlExchange talk(SqlWork work) {
         return new SqlExchange(
@@ -253,15 +253,15 @@ class SqlExchangeTest {
 
     @Test
     void givenThePlacesOfAUser_whenAllAreTaken_thenAnotherUserHasOne() {
-        SqlSlots.Slot second = slots.take("ada", refused -> {}).orElseThrow();
-        assertTrue(slots.take("ada", refused -> assertEquals(SqlOutcome.Limited.TOO_MANY_OF_USER, refused))
+        SqlSlots.Slot second = slots.take("ada", "app", refused -> {}).orElseThrow();
+        assertTrue(slots.take("ada", "app", refused -> assertEquals(SqlOutcome.Limited.TOO_MANY_OF_USER, refused))
                 .isEmpty());
-        assertTrue(slots.take("bob", refused -> {}).isPresent());
+        assertTrue(slots.take("bob", "app", refused -> {}).isPresent());
         assertTrue(second.hold(60_000));
         assertFalse(slot.hold(60_000));
         second.close();
         assertTrue(slot.hold(60_000));
-        assertTrue(slots.take("ada", refused -> {}).isPresent());
+        assertTrue(slots.take("ada", "app", refused -> {}).isPresent());
     }
 
     @Test

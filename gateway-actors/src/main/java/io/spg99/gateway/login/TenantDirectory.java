@@ -1,6 +1,7 @@
 package io.spg99.gateway.login;
 
 import io.spg99.gateway.wire.SqlError;
+import io.spg99.storage.share.Shares;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,20 @@ public interface TenantDirectory {
 
     /** A client appends this to a database's name to use its replicas. No database has a dot in its name. */
     String READ_SUFFIX = ".read";
+
+    /**
+     * Returns for whom a login counts while only its names are known. Only the catalog knows the tenant of a role whose
+     * name does not end with the tenant's user, so all those roles count as one tenant.
+     */
+    static Shares.Holder holderOf(String user, String database) {
+        String tenant = user.substring(user.lastIndexOf('.') + 1);
+        String name = database.endsWith(READ_SUFFIX)
+                ? database.substring(0, database.length() - READ_SUFFIX.length())
+                : database;
+        return tenant.startsWith("tnt_")
+                ? new Shares.Holder(tenant, name)
+                : new Shares.Holder("roles", user + " in " + name);
+    }
 
     /** Empty if there is no such tenant. Fails if the directory cannot be asked (answered with 57P03). */
     CompletionStage<Optional<Tenant>> find(String pgUser);

@@ -12,14 +12,15 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import io.spg99.storage.share.Shares;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +75,7 @@ final class ClientConnection {
     long lastRequestMillis;
 
     private final Future<?> loginTimeout;
-    private @Nullable AtomicInteger countedIn;
+    private Optional<Shares.Place> place;
     private boolean closing;
     private @Nullable ClientSession session;
 
@@ -83,8 +84,8 @@ final class ClientConnection {
 
     private boolean gatewayStops;
 
-    /** @param admitted whether it counts among the connections before login (one over the limit does not) */
-    ClientConnection(GatewayContext gateway, Channel channel, boolean admitted) {
+    /** @param place among the connections before login; one over the limit has none */
+    ClientConnection(GatewayContext gateway, Channel channel, Optional<Shares.Place> place) {
         this.gateway = gateway;
         this.channel = channel;
         remote = TrustedSocket.owner(channel).isPresent()
@@ -92,7 +93,7 @@ final class ClientConnection {
                 : channel.remoteAddress();
         tls = gateway.tls().generated;
         id = Long.toHexString(gateway.ids().incrementAndGet());
-        countedIn = admitted ? gateway.preAuth() : null;
+        this.place = place;
         loginTimeout = after(gateway.settings().times().login(), this::onLoginTimeout);
         gateway.connections().add(this);
         channel.closeFuture().addListener(closed -> onClosed());
@@ -142,16 +143,23 @@ final class ClientConnection {
         return encryption;
     }
 
-    /** Called after a correct password. Returns false if the limit of logged-in connections is reached. */
-    boolean loggedIn() {
+    boolean hasPlace() {
+        return place.isPresent();
+    }
+
+    /** Counts the login for the holder that the client has named. If that one has no room, the connection loses its place. */
+    void countFor(Shares.Holder holder) {
+        if (place.isPresent() && !place.get().moveTo(holder)) {
+            leave();
+        }
+    }
+
+    /** Called after a correct password. Returns the client's error if there is no room for it. */
+    Optional<SqlError> logIn(Shares.Holder holder) {
         loginTimeout.cancel(false);
         leave();
-        if (gateway.loggedIn().incrementAndGet() > gateway.settings().limits().connections()) {
-            gateway.loggedIn().decrementAndGet();
-            return false;
-        }
-        countedIn = gateway.loggedIn();
-        return true;
+        place = gateway.places().logIn(holder);
+        return hasPlace() ? Optional.empty() : Optional.of(gateway.places().whyRefused(holder));
     }
 
     void attach(ClientSession newSession) {
@@ -288,10 +296,7 @@ final class ClientConnection {
     }
 
     private void leave() {
-        AtomicInteger counter = countedIn;
-        if (counter != null) {
-            counter.decrementAndGet();
-            countedIn = null;
-        }
+        place.ifPresent(Shares.Place::close);
+        place = Optional.empty();
     }
 }

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.StartupDecoder;
+import io.spg99.storage.share.Shares;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
@@ -23,23 +24,17 @@ final class ClientInitializer extends ChannelInitializer<Channel> {
 
     @Override
     protected void initChannel(Channel channel) {
-        int limit = gateway.settings().limits().preAuthConnections();
-        int before = gateway.preAuth().incrementAndGet();
-        boolean admitted = before <= limit;
-        if (!admitted) {
-            gateway.preAuth().decrementAndGet();
-            if (gateway.connections().size()
-                    > limit + gateway.settings().limits().connections()) {
-                // So many that even telling them costs too much.
-                channel.close();
-                return;
-            }
+        int open = gateway.connections().size();
+        Optional<Shares.Place> place = gateway.places().accept(channel.remoteAddress(), open);
+        if (place.isEmpty() && !gateway.places().canRefuse(open)) {
+            channel.close();
+            return;
         }
-        ClientConnection connection = new ClientConnection(gateway, channel, admitted);
+        ClientConnection connection = new ClientConnection(gateway, channel, place);
         if (gateway.settings().addresses().proxies().contains(channel.remoteAddress())) {
             channel.pipeline().addLast(new Proxied(connection));
         }
-        channel.pipeline().addLast(new FirstByte(connection, admitted));
+        channel.pipeline().addLast(new FirstByte(connection));
     }
 
     /** Takes the client's address from a load balancer's PROXY header, if the connection begins with one. */
@@ -64,7 +59,10 @@ final class ClientInitializer extends ChannelInitializer<Channel> {
                 case Decoded.NeedMore<Optional<InetSocketAddress>> more -> {}
                 case Decoded.Malformed<Optional<InetSocketAddress>> malformed -> connection.fatal(malformed.error());
                 case Decoded.Message<Optional<InetSocketAddress>> header -> {
-                    header.value().ifPresent(client -> connection.remote = client);
+                    header.value().ifPresent(client -> {
+                        connection.remote = client;
+                        connection.countFor(ClientPlaces.holderAt(client));
+                    });
                     ctx.pipeline().remove(this);
                 }
             }
@@ -74,20 +72,18 @@ final class ClientInitializer extends ChannelInitializer<Channel> {
     private static final class FirstByte extends ChannelInboundHandlerAdapter {
 
         private final ClientConnection connection;
-        private final boolean admitted;
 
-        FirstByte(ClientConnection connection, boolean admitted) {
+        FirstByte(ClientConnection connection) {
             this.connection = connection;
-            this.admitted = admitted;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
-            boolean direct = admitted && StartupDecoder.isTls((ByteBuf) message);
+            boolean direct = connection.hasPlace() && StartupDecoder.isTls((ByteBuf) message);
             if (direct) {
                 ctx.pipeline().addLast(connection.newEncryption());
             }
-            ctx.pipeline().addLast(new StartupHandler(connection, admitted, direct));
+            ctx.pipeline().addLast(new StartupHandler(connection, direct));
             ctx.fireChannelRead(message);
             ctx.pipeline().remove(this);
         }

@@ -142,8 +142,9 @@ final class ConsoleSession extends ByteToMessageDecoder {
 
     private void onKnown(ChannelHandlerContext ctx) {
         gateway.backoff().succeeded(connection.remote, user);
-        if (!connection.loggedIn()) {
-            connection.fatal(LoginHandler.TOO_MANY);
+        Optional<SqlError> full = connection.logIn(ClientPlaces.NO_DATABASE);
+        if (full.isPresent()) {
+            connection.fatal(full.get());
             return;
         }
         LOG.info("session {}: admin console, remote={}", connection.id, connection.remote);
@@ -442,7 +443,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
         lists.put("databases", pools.size());
         lists.put("pools", gateway.pools().all().size());
         lists.put("used_clients", clients);
-        lists.put("login_clients", gateway.preAuth().get());
+        lists.put("login_clients", gateway.places().loggingIn());
         lists.put("used_servers", servers - gateway.pools().idle());
         lists.put("free_servers", gateway.pools().idle());
         GatewaySettings settings = gateway.settings();

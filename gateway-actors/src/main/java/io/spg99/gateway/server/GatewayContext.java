@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -28,8 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param unixSockets the same for writers on this machine; empty where Netty has no native transport
  * @param connections open client connections, for the orderly stop
  * @param backends    open connections to PostgreSQL, likewise
- * @param preAuth     how many of them have not logged in
- * @param loggedIn    how many of them have
+ * @param places      keeps the client connections within their limits
  * @param ids         numbers the connections, for the log
  * @param pools       server connections, by database
  * @param apiMark     of the sessions whose egress the HTTP API counts; empty while none is known
@@ -47,8 +45,7 @@ record GatewayContext(
         Optional<ChannelFactory<DomainSocketChannel>> unixSockets,
         Set<ClientConnection> connections,
         ChannelGroup backends,
-        AtomicInteger preAuth,
-        AtomicInteger loggedIn,
+        ClientPlaces places,
         AtomicLong ids,
         ServerPools pools,
         AtomicReference<Optional<ApiMark>> apiMark) {

@@ -33,6 +33,7 @@ import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.LoginBackoff;
 import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.storage.share.Shares;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -46,7 +47,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
@@ -179,8 +179,7 @@ public final class GatewayServer {
                 epoll ? Optional.of(EpollDomainSocketChannel::new) : Optional.empty(),
                 ConcurrentHashMap.newKeySet(),
                 new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, /* stayClosed= */ true),
-                new AtomicInteger(),
-                new AtomicInteger(),
+                new ClientPlaces(settings.limits(), System::nanoTime),
                 new AtomicLong(),
                 new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())),
                 new AtomicReference<>(Optional.empty()));
@@ -296,6 +295,11 @@ public final class GatewayServer {
     /** The port it listens on. */
     public int port() {
         return ((InetSocketAddress) listener.localAddress()).getPort();
+    }
+
+    /** Returns the database with the most clients, by its ID, while the Gateway is full or has just refused a client. */
+    public Optional<Shares.Holding> largestIfFull() {
+        return context.places().largestIfFull();
     }
 
     /** Returns the traffic since the last call. It lags by a second, and is complete once the Gateway has stopped. */

@@ -15,6 +15,7 @@ import io.spg99.gateway.wire.FrameDecoder;
 import io.spg99.gateway.wire.SaslMessages;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import io.spg99.storage.share.Shares;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Base64;
@@ -41,8 +42,6 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     static final SqlError DIRECTORY_UNAVAILABLE =
             new SqlError("57P03", "logins cannot be checked at the moment", "Retry in a few seconds.");
-    static final SqlError TOO_MANY =
-            new SqlError("53300", "sorry, too many clients already", "Retry when other connections have ended.");
 
     private enum State {
         ASKING_DIRECTORY,
@@ -97,6 +96,12 @@ final class LoginHandler extends ByteToMessageDecoder {
         Optional<SqlError> refusal = request.refusal();
         if (refusal.isPresent()) {
             connection.fatal(refusal.get());
+            return;
+        }
+        // Logins that wait after wrong passwords must not hold up others from the same address.
+        connection.countFor(TenantDirectory.holderOf(user, database));
+        if (!connection.hasPlace()) {
+            connection.fatal(ClientPlaces.TOO_MANY_LOGINS);
             return;
         }
         if (database.equals(TenantDirectory.CONSOLE)) {
@@ -425,10 +430,13 @@ final class LoginHandler extends ByteToMessageDecoder {
             refuse(refusal.get(), serverFinal);
             return;
         }
-        boolean room = connection.loggedIn();
-        if (found == null || !room) {
+        Optional<SqlError> full = connection.logIn(
+                found == null ? ClientPlaces.NO_DATABASE : new Shares.Holder(known.owner(), found.id()));
+        if (found == null || full.isPresent()) {
             refuse(
-                    found == null ? new SqlError("3D000", "database \"" + database + "\" does not exist") : TOO_MANY,
+                    found == null
+                            ? new SqlError("3D000", "database \"" + database + "\" does not exist")
+                            : full.orElseThrow(),
                     serverFinal);
             return;
         }

@@ -33,14 +33,11 @@ final class StartupHandler extends ByteToMessageDecoder {
 
     private static final SqlError NO_TLS =
             new SqlError("28000", "this server accepts encrypted connections only", "Connect with sslmode=require.");
-    private static final SqlError TOO_MANY =
-            new SqlError("53300", "sorry, too many clients already", "Retry in a few seconds.");
 
     /** The first four bytes of a Terminate message. No startup packet has this length. */
     private static final int TERMINATE_BEGINS = Protocol.TERMINATE << 24;
 
     private final ClientConnection connection;
-    private final boolean admitted;
     private final StartupDecoder decoder;
     /** TLS began without an SSLRequest: the protocol must have been named in the handshake. */
     private final boolean direct;
@@ -50,9 +47,8 @@ final class StartupHandler extends ByteToMessageDecoder {
     /** The client has sent a cancel request or a Terminate, so further input is ignored. */
     private boolean finished;
 
-    StartupHandler(ClientConnection connection, boolean admitted, boolean direct) {
+    StartupHandler(ClientConnection connection, boolean direct) {
         this.connection = connection;
-        this.admitted = admitted;
         this.direct = direct;
         encrypted = direct;
         decoder = new StartupDecoder(connection.gateway.settings().limits().startupPacket());
@@ -64,9 +60,9 @@ final class StartupHandler extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             return;
         }
-        if (!admitted) {
+        if (!connection.hasPlace()) {
             in.skipBytes(in.readableBytes());
-            connection.fatal(TOO_MANY);
+            connection.fatal(ClientPlaces.TOO_MANY_LOGINS);
             return;
         }
         if (in.readableBytes() >= Integer.BYTES && in.getInt(in.readerIndex()) == TERMINATE_BEGINS) {

@@ -359,6 +359,60 @@ class HostileClientsTest {
     }
 
     @Test
+    void givenOneDatabaseHasAllConnections_thenItsSiblingAndTheAdminConsoleLogIn() throws Exception {
+        start("max-connections = 12");
+        List<Connection> leaked = new ArrayList<>();
+        try (RawClient sibling = raw()) {
+            for (int count = 0; count < 12; count++) {
+                leaked.add(gateway().connect());
+            }
+            SQLException refused =
+                    assertThrows(SQLException.class, () -> gateway().connect());
+            assertTrue(refused.toString().contains("this database has 12 of its connections"), refused::toString);
+            assertEquals(
+                    "db-1",
+                    gateway().server.largestIfFull().orElseThrow().holder().database());
+
+            try (RawClient admin = raw()) {
+                admin.sslRequest().answer();
+                admin.startTls().startup(VERSION_3, Map.of("user", "anybody", "database", "spg99"));
+                admin.message();
+                admin.sendSasl("", GatewayFixture.API_KEY + "\0");
+                assertTrue(admin.message().startsWith("R"));
+                sibling.sendPassword(TestPostgres.USER, GatewayFixture.PARENT, GatewayFixture.PASSWORD);
+                sibling.message();
+                assertTrue(sibling.message().startsWith("R"));
+            }
+        } finally {
+            for (Connection connection : leaked) {
+                connection.close();
+            }
+        }
+    }
+
+    @Test
+    void givenOneUsersLoginsHaveAllPlaces_thenAnotherUserLogsInFromTheSameAddress() throws Exception {
+        start("max-pre-auth-connections = 8");
+        List<RawClient> stuck = new ArrayList<>();
+        try {
+            for (int count = 0; count <= 8; count++) {
+                RawClient client = raw();
+                stuck.add(client);
+                client.sslRequest().answer();
+                client.startTls().startup(VERSION_3, Map.of("user", "tnt_slow", "database", "shop"));
+                String answer = client.message();
+                assertTrue(count < 8 ? answer.startsWith("R") : answer.contains("too many logins"), answer);
+            }
+
+            assertServes();
+        } finally {
+            for (RawClient client : stuck) {
+                client.close();
+            }
+        }
+    }
+
+    @Test
     void givenBusyPort_whenStarting_thenTheErrorSaysWhatToDo() throws Exception {
         start("");
         ExecutionException failure = assertThrows(

@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * What is wrong with the awake databases whose actors run on one node. Health and a gauge show it. It is thread-safe,
@@ -27,6 +29,8 @@ public final class DatabaseProblems {
         /** Only two Safekeepers get the writer's WAL. */
         SAFEKEEPER_MISSING,
         CHECKPOINTS_HANG,
+        /** The database has the most clients of a Gateway that is full. */
+        GATEWAY_FULL,
         STANDBY_MISSING;
 
         public String word() {
@@ -40,6 +44,8 @@ public final class DatabaseProblems {
     // Each reporter is a key of its own, because the next actor of a database may start before the last has ended.
     private final Map<Cause, Map<Reporter, Affected>> causes = new EnumMap<>(Cause.class);
 
+    private final Map<Cause, Supplier<Optional<Affected>>> watched = new ConcurrentHashMap<>();
+
     private final LongAdder replacements = new LongAdder();
 
     public DatabaseProblems() {
@@ -52,7 +58,9 @@ public final class DatabaseProblems {
         FunctionCounter.builder("spg99.hanging.writers", replacements, LongAdder::sum)
                 .description("writers that were replaced because they hung")
                 .register(meters);
-        causes.forEach((cause, affected) -> Gauge.builder("spg99.database.problems", affected::size)
+        causes.forEach((cause, affected) -> Gauge.builder(
+                        "spg99.database.problems",
+                        () -> affected.size() + seen(cause).count())
                 .description("awake databases that have a problem with this cause")
                 .tag("cause", cause.word())
                 .register(meters));
@@ -60,9 +68,18 @@ public final class DatabaseProblems {
 
     /** Returns the databases that have this cause, sorted by ID. */
     public List<Affected> affectedBy(Cause cause) {
-        return of(cause).values().stream()
+        return Stream.concat(of(cause).values().stream(), seen(cause))
                 .sorted(Comparator.comparing(Affected::databaseId))
                 .toList();
+    }
+
+    /** Adds a cause that another part of the node than a Database actor sees. The supplier must not block. */
+    public void watch(Cause cause, Supplier<Optional<Affected>> affected) {
+        watched.put(cause, affected);
+    }
+
+    private Stream<Affected> seen(Cause cause) {
+        return watched.getOrDefault(cause, Optional::empty).get().stream();
     }
 
     public Reporter reporter(String databaseId) {

@@ -95,6 +95,8 @@ public record DatabaseFaults(String node, String systemId, DatabaseProblems prob
                 "check that Safekeeper's disk, and that it can reach the ports of the writer's machine; if both work, "
                         + RESTART;
             case CHECKPOINTS_HANG -> "check the disk of the writer's machine, and " + RESTART;
+            case GATEWAY_FULL ->
+                "find the application that leaves its connections open, or raise spg99.gateway.max-connections";
             case STANDBY_MISSING -> "read the cause in the database's last_error, which 'spg99 db show' prints";
         };
     }

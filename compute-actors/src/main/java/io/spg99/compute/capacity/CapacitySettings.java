@@ -20,7 +20,7 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
     public static final long LEAST_SIZE = 256L << 20;
 
     /** This is for the JVM beside its heap: compiled code, classes, stacks and network buffers. */
-    private static final long JVM_BYTES = 512L << 20;
+    public static final long JVM_BYTES = 512L << 20;
 
     /** Earlier releases reserved this for the servers that replay WAL into snapshots and branches. */
     private static final long PAGESERVER_BYTES = 512L << 20;

@@ -15,7 +15,14 @@ public final class Charge {
     /** A database that has not begun to stop this long after it was asked to is in use again. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
 
+    /** A Database actor does not stop a writer that was used more recently. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
     private final MemoryLedger ledger;
+
+    /** Empty for the platform's own servers. */
+    final Optional<String> tenant;
+
     final Need need;
     final Urgency urgency;
     final Instant since;
@@ -39,7 +46,8 @@ public final class Charge {
     private Instant askedToSleep = Instant.MIN;
     private Instant askedToMove = Instant.MIN;
 
-    Charge(MemoryLedger ledger, Need need, Urgency urgency, Instant since) {
+    Charge(MemoryLedger ledger, Optional<String> tenant, Need need, Urgency urgency, Instant since) {
+        this.tenant = tenant;
         this.ledger = ledger;
         this.need = need;
         this.urgency = urgency;
@@ -133,11 +141,18 @@ public final class Charge {
     }
 
     boolean isIdle(CapacitySettings settings, Instant now) {
+        return isUnusedFor(settings.earlySleepAfter(), now);
+    }
+
+    /** Returns true if the server can probably be stopped at this moment, although its clients will come again. */
+    boolean isBetweenUses(Instant now) {
+        return isUnusedFor(PAUSE, now);
+    }
+
+    private boolean isUnusedFor(Duration time, Instant now) {
         return relief.isPresent()
                 && !isLeaving(now)
-                && lastUsed.filter(
-                                used -> !used.plus(settings.earlySleepAfter()).isAfter(now))
-                        .isPresent();
+                && lastUsed.filter(used -> !used.plus(time).isAfter(now)).isPresent();
     }
 
     boolean canGiveWay(Instant now) {

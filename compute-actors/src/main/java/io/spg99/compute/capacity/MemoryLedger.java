@@ -40,8 +40,12 @@ public final class MemoryLedger {
 
     private record Kept(Charge charge, Instant until) {}
 
-    /** The bytes that must be freed for the servers that wait. */
-    private record Lack(long ofAll, long withoutStandbys) {}
+    /**
+     * The bytes that must be freed for the servers that wait.
+     *
+     * @param takenBack the servers of the largest tenant that must stop, because idle ones and standbys are not enough
+     */
+    private record Lack(long ofAll, long withoutStandbys, List<Charge> takenBack) {}
 
     private final InstantSource clock;
     private final Set<Charge> admitted = new LinkedHashSet<>();
@@ -71,15 +75,31 @@ public final class MemoryLedger {
     /**
      * Returns the entry of a new server, which is admitted at once if there is room.
      *
+     * @param tenant any name that all servers of a tenant share; empty for the platform's own servers
      * @param since when the server was first wanted
      */
+    public Charge request(Optional<String> tenant, Need need, Urgency urgency, Instant since) {
+        return enqueue(new Charge(this, tenant, need, urgency, since));
+    }
+
+    /** For a server of no tenant. */
     public Charge request(Need need, Urgency urgency, Instant since) {
-        return enqueue(new Charge(this, need, urgency, since));
+        return request(Optional.empty(), need, urgency, since);
+    }
+
+    /** For a standby of no tenant. */
+    public Charge requestStandby(String databaseId, Need need, Instant since) {
+        return requestStandby(Optional.empty(), databaseId, need, since);
+    }
+
+    /** For a writer of no tenant. */
+    public synchronized Charge requestWriter(String databaseId, Need need, Urgency urgency, Instant since) {
+        return requestWriter(Optional.empty(), databaseId, need, urgency, since);
     }
 
     /** Like {@link #request}, for a database's standby. */
-    public Charge requestStandby(String databaseId, Need need, Instant since) {
-        Charge charge = new Charge(this, need, Urgency.STANDBY, since);
+    public Charge requestStandby(Optional<String> tenant, String databaseId, Need need, Instant since) {
+        Charge charge = new Charge(this, tenant, need, Urgency.STANDBY, since);
         charge.belongsTo(databaseId);
         return enqueue(charge);
     }
@@ -93,13 +113,14 @@ public final class MemoryLedger {
     }
 
     /** Like {@link #request}, for a writer. It takes over the memory that is kept for its database. */
-    public synchronized Charge requestWriter(String databaseId, Need need, Urgency urgency, Instant since) {
+    public synchronized Charge requestWriter(
+            Optional<String> tenant, String databaseId, Need need, Urgency urgency, Instant since) {
         if (!keepsMemoryFor(databaseId)) {
-            return request(need, urgency, since);
+            return request(tenant, need, urgency, since);
         }
         Charge before = Objects.requireNonNull(kept.remove(databaseId)).charge();
         admitted.remove(before);
-        return request(need, need.whole() <= before.need.whole() ? Urgency.ALWAYS : Urgency.LOST_WRITER, since);
+        return request(tenant, need, need.whole() <= before.need.whole() ? Urgency.ALWAYS : Urgency.LOST_WRITER, since);
     }
 
     public synchronized boolean keepsMemoryFor(String databaseId) {
@@ -181,10 +202,13 @@ public final class MemoryLedger {
         Instant now = clock.instant();
         releaseKept(now);
         long outgrown = expected(charge -> !charge.isLeaving(now)) - Room.limitOf(settings.size());
-        Lack lack = waiting.isEmpty() ? new Lack(0, 0) : admitWaiting(now);
+        Lack lack = waiting.isEmpty() ? new Lack(0, 0, List.of()) : admitWaiting(now);
         long urgent = Math.max(outgrown, lack.withoutStandbys());
         long freed = stopIdle(urgent, charge -> charge.isIdle(settings, now), now);
         freed += endStandbys(urgent - freed, now);
+        for (Charge charge : lack.takenBack()) {
+            freed += stop(charge, now);
+        }
         stopIdle(lack.ofAll() - freed, charge -> canSleepForStandby(charge, now), now);
         if (outgrown > freed) {
             moveOne(now);
@@ -194,8 +218,9 @@ public final class MemoryLedger {
     }
 
     /**
-     * Admits in order. A server that would not fit even without the idle databases is passed over, because it would
-     * otherwise keep all smaller ones waiting. All but standbys can also get the memory of standbys.
+     * Admits in turns. A server that would not fit even without the idle databases is passed over, because it would
+     * otherwise keep all smaller ones waiting. All but standbys can also get the memory of standbys. One that holds
+     * little gets part of the last tenth, and then memory of the largest tenant.
      */
     private Lack admitWaiting(Instant now) {
         long used =
@@ -207,12 +232,16 @@ public final class MemoryLedger {
         long lacking = 0;
         long lackingWithoutStandbys = 0;
         boolean blocked = false;
-        for (Charge next : List.copyOf(waiting)) {
-            long most = ceiling(next.urgency) - next.bytes(settings);
+        long takenBack = 0;
+        Holdings holdings = new Holdings(admitted, settings, now);
+        for (Charge next : holdings.inTurns(waiting)) {
+            long most = ceiling(next, holdings) - next.bytes(settings);
             boolean isStandby = next.urgency == Urgency.STANDBY;
-            if (staying - (isStandby ? idleForStandbys : idle + standbys) > most) {
+            long missing = staying - (isStandby ? idleForStandbys : idle + standbys) - most;
+            if (missing > holdings.canTakeBackFor(next)) {
                 continue;
             }
+            takenBack = Math.max(takenBack, missing);
             blocked |= used > most;
             if (blocked) {
                 lacking = Math.max(lacking, staying - most);
@@ -224,8 +253,9 @@ public final class MemoryLedger {
                 next.admission().complete(null);
             }
             staying += next.expected(settings);
+            holdings.add(next);
         }
-        return new Lack(lacking, lackingWithoutStandbys);
+        return new Lack(lacking, lackingWithoutStandbys, holdings.toTakeBack(takenBack));
     }
 
     /** A standby would end together with its own writer. */
@@ -236,11 +266,12 @@ public final class MemoryLedger {
                                 && other.database().equals(charge.database()));
     }
 
-    private long ceiling(Urgency urgency) {
-        return switch (urgency) {
+    private long ceiling(Charge waiter, Holdings holdings) {
+        return switch (waiter.urgency) {
             case ALWAYS -> Long.MAX_VALUE;
             case LOST_WRITER -> settings.size();
-            case WAKE, GROWTH, STANDBY -> Room.limitOf(settings.size());
+            case WAKE -> Room.limitOf(settings.size()) + holdings.reserveFor(waiter);
+            case GROWTH, STANDBY -> Room.limitOf(settings.size());
         };
     }
 
@@ -259,11 +290,16 @@ public final class MemoryLedger {
             if (longest.isEmpty()) {
                 break;
             }
-            freed += longest.get().expected(settings);
-            earlySleeps++;
-            longest.get().askToSleep(now);
+            freed += stop(longest.get(), now);
         }
         return freed;
+    }
+
+    /** Returns the server's bytes. Its actor stops it only if no client is in a transaction. */
+    private long stop(Charge charge, Instant now) {
+        earlySleeps++;
+        charge.askToSleep(now);
+        return charge.expected(settings);
     }
 
     /** Returns the bytes that the standbys have which were asked to end. The newest is the least warm. */

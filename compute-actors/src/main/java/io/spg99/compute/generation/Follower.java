@@ -27,6 +27,7 @@ public final class Follower {
 
     private final ComputeNode node;
     private final GenerationSpec spec;
+    private final OomScore oomScore;
     private final ReplayWaker waker = new ReplayWaker();
 
     // The start sets these in this order.
@@ -42,6 +43,7 @@ public final class Follower {
     Follower(ComputeNode node, GenerationSpec spec) {
         this.node = node;
         this.spec = spec;
+        this.oomScore = new OomScore(spec.databaseId(), spec.profile().need());
     }
 
     /** Finds the newest snapshot, holds it, and returns its files. Blocks. */
@@ -131,7 +133,7 @@ public final class Follower {
 
     /** Finds out what the server uses. Blocks. */
     void measure() {
-        usage = process.flatMap(server -> ServerUsage.ofTree(server.pid(), usage));
+        usage = process.flatMap(server -> oomScore.follow(server.pid(), ServerUsage.ofTree(server.pid(), usage)));
     }
 
     Optional<ServerUsage> usage() {

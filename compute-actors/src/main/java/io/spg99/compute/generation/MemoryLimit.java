@@ -3,19 +3,15 @@ package io.spg99.compute.generation;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a server that needs too much memory from harming the node. The library {@code spg99_memory} fails the
- * statement that would exceed the profile. If the machine runs out of memory anyway, the kernel kills a process of one
- * server before it kills the node, which would end all servers.
+ * statement that would exceed the profile. If the machine runs out of memory anyway, {@link OomScore} decides which
+ * server the kernel ends.
  *
  * @param library empty if the limit is turned off, or the library was not built
  */
@@ -23,23 +19,8 @@ record MemoryLimit(Optional<Path> library) {
 
     private static final String NAME = "spg99_memory";
 
-    private static final Logger LOG = LoggerFactory.getLogger(MemoryLimit.class);
-
     static MemoryLimit install(boolean enabled, PostgresMajor major, Path libraries) throws IOException {
         return new MemoryLimit(enabled ? NativeLibrary.install(NAME, major, libraries) : Optional.empty());
-    }
-
-    /**
-     * Gives a new postmaster the highest score for the kernel's out-of-memory killer, which its children inherit.
-     * Raising a score needs no privilege, but a confined server cannot write to /proc. Blocks briefly.
-     */
-    static void killFirst(long postmaster) {
-        try {
-            Files.writeString(
-                    Path.of("/proc", Long.toString(postmaster), "oom_score_adj"), "1000", StandardOpenOption.WRITE);
-        } catch (IOException e) {
-            LOG.debug("cannot raise the out-of-memory score of a server: pid={}", postmaster, e);
-        }
     }
 
     /** Returns the line of {@code postgresql.conf} that sets the limit, or an empty string. */

@@ -119,7 +119,7 @@ record PostgresLauncher(
         AllowedPaths access =
                 run.access(directory).and(images.access(image, directory)).reading(programs.libraries());
         PostgresProcess server = tls.start(confinement.apply(launch, access));
-        MemoryLimit.killFirst(server.pid());
+        OomScore.ofNewServer(server.pid());
         return server;
     }
 

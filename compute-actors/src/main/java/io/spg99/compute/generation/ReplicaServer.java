@@ -70,7 +70,11 @@ public final class ReplicaServer {
                 .withLibraries(writer.libraries());
         this.follower = new Follower(node, spec);
         this.charge = node.memory()
-                .request(spec.profile().need(), Urgency.GROWTH, node.clock().instant());
+                .request(
+                        Optional.of(spec.roleName()),
+                        spec.profile().need(),
+                        Urgency.GROWTH,
+                        node.clock().instant());
     }
 
     /** Starts the server, and blocks until it accepts connections. It may still have WAL to replay then. */

@@ -30,13 +30,15 @@ final class ServerMemory implements Relief {
         GenerationSpec spec = context.spec();
         MemoryLedger ledger = context.node().memory();
         Need need = spec.profile().need();
+        // The name of the tenant's user stays the same when the tenant is renamed.
+        Optional<String> tenant = Optional.of(spec.roleName()).filter(any -> urgency != Urgency.ALWAYS);
         if (spec.standby()) {
-            this.charge = ledger.requestStandby(spec.databaseId(), need, since);
+            this.charge = ledger.requestStandby(tenant, spec.databaseId(), need, since);
             charge.givesWay(Optional.of(() -> context.self().tell(InternalCommand.MemoryWanted.INSTANCE)));
         } else {
             this.charge = spec.prepareOnly()
-                    ? ledger.request(need, urgency, since)
-                    : ledger.requestWriter(spec.databaseId(), need, urgency, since);
+                    ? ledger.request(tenant, need, urgency, since)
+                    : ledger.requestWriter(tenant, spec.databaseId(), need, urgency, since);
             charge.belongsTo(spec.databaseId());
         }
     }

@@ -35,6 +35,7 @@ final class ServerMonitor {
     private final GenerationSpec spec;
     private final ComputeNode node;
     private final GenerationServer server;
+    private final OomScore oomScore;
     private final PollInterval pollInterval = new PollInterval();
 
     /** The interval of the running sample timer; zero before the generation serves. */
@@ -75,6 +76,7 @@ final class ServerMonitor {
         this.spec = context.spec();
         this.node = context.node();
         this.server = server;
+        this.oomScore = new OomScore(spec.databaseId(), spec.profile().need());
         this.maxWalSize = spec.profile().maxWalSizeMb();
     }
 
@@ -142,7 +144,7 @@ final class ServerMonitor {
                         ReadThroughFigures figures = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
                         return new StepResult.Sampled(
-                                ServerUsage.ofTree(process.pid(), previous),
+                                oomScore.follow(process.pid(), ServerUsage.ofTree(process.pid(), previous)),
                                 figures,
                                 paced,
                                 node.files().evictedNearShare(spec));

@@ -125,7 +125,7 @@ public final class WriterRules implements OwnerRules {
         @Override
         public void apply(long postmaster, Path socket, String database, String role, Optional<String> locale)
                 throws SQLException {
-            MemoryLimit.killFirst(postmaster);
+            OomScore.killFirst(postmaster);
             groups.ifPresent(all -> all.limit(name, profile, false, postmaster));
             try (Connection agent = AgentSession.open(socket, AgentSession.WORK_LIMIT)) {
                 ManagedConfiguration.apply(agent, database, role, locale);

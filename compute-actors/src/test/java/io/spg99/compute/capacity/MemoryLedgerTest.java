@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -296,5 +297,106 @@ class MemoryLedgerTest {
         assertFalse(runs(wake(L1)));
         assertEquals((1024 + 32) * MIB, ledger.room().used());
         assertTrue(ledger.whyNoRoom(L3).contains("more than a compute node has"));
+    }
+
+    private Charge wakeOf(String tenant) {
+        now = now.plusMillis(1);
+        return ledger.request(Optional.of(tenant), L1, Urgency.WAKE, now);
+    }
+
+    /** Returns servers that were used at this moment. */
+    private List<Charge> serversOf(String tenant, int count, long mebibytes) {
+        List<Charge> servers = new ArrayList<>();
+        for (int number = 0; number < count; number++) {
+            String name = tenant + number;
+            Charge charge = ledger.request(Optional.of(tenant), L1, Urgency.ALWAYS, now);
+            now = now.plusMillis(1);
+            charge.serves(() -> asked.add("sleep " + name));
+            charge.lastUsed(Optional.of(now));
+            use(charge, mebibytes);
+            servers.add(charge);
+        }
+        return servers;
+    }
+
+    @Test
+    void aTenantThatHoldsLittleWakesAtOnceOnAFullNode_andStopsNobody() {
+        serversOf("loud", 16, 50);
+        pass(Duration.ofSeconds(2));
+        Charge loud = wakeOf("loud");
+
+        assertTrue(runs(wakeOf("quiet")));
+
+        assertFalse(runs(loud));
+        assertEquals(List.of(), asked);
+    }
+
+    @Test
+    void whenTheReserveIsUsed_theLargestTenantGivesUpTheServersThatWereUsedLongestAgo() {
+        List<Charge> loud = serversOf("loud", 16, 50);
+        serversOf("middle", 3, 50);
+        loud.get(0).lastUsed(Optional.empty());
+        Charge more = wakeOf("loud");
+        Charge quiet = wakeOf("quiet");
+        assertEquals(List.of(), asked);
+
+        pass(Duration.ofSeconds(2));
+        assertEquals(List.of("sleep loud1", "sleep loud2"), asked);
+        loud.get(1).release();
+        loud.get(2).release();
+
+        assertTrue(runs(quiet));
+        assertFalse(runs(more));
+        assertEquals(2, asked.size());
+    }
+
+    @Test
+    void nothingIsTakenBackForATenantThatHoldsMuch_orFromOneThatHasOneServer() {
+        serversOf("first", 10, 50);
+        serversOf("second", 7, 50);
+        Charge second = wakeOf("second");
+        pass(Duration.ofSeconds(2));
+        assertFalse(runs(second));
+        assertEquals(List.of(), asked);
+
+        second.release();
+        serversOf("single", 1, 600);
+        pass(Duration.ofSeconds(2));
+        assertFalse(runs(wakeOf("quiet")));
+        assertEquals(List.of(), asked);
+    }
+
+    @Test
+    void aSmallDatabaseWakesBesideALargeOneOfItsTenant() {
+        serversOf("only", 1, 850);
+
+        assertTrue(runs(wakeOf("only")));
+    }
+
+    @Test
+    void onALargeNodeLostWritersKeepHalfOfTheLastTenth_andOtherTenantsAQuarter() {
+        ledger.use(new CapacitySettings(12_800 * MIB, false, IDLE));
+        serversOf("loud", 1, 11_520);
+
+        assertEquals(2, countAdmitted(() -> wakeOf("loud")));
+        assertEquals(3, countAdmitted(() -> wakeOf("quiet")));
+        assertEquals(5, countAdmitted(() -> ledger.request(L1, Urgency.LOST_WRITER, now)));
+    }
+
+    private static long countAdmitted(Supplier<Charge> request) {
+        return Stream.generate(request).takeWhile(MemoryLedgerTest::runs).count();
+    }
+
+    @Test
+    void waitingWakesTakeTurnsByTenant() {
+        Charge full = writer("full", 1000);
+        List<String> order = new ArrayList<>();
+        for (String name : List.of("a1", "a2", "a3", "b1", "b2", "c1")) {
+            wakeOf(name.substring(0, 1)).admission().thenRun(() -> order.add(name));
+        }
+
+        full.release();
+
+        assertEquals(List.of("a1", "b1", "c1", "a2", "b2", "a3"), order);
     }
 }

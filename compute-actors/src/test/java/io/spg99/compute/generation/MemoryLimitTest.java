@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -200,11 +201,24 @@ class MemoryLimitTest {
     }
 
     @Test
-    void theKernelKillsABackendFirst() throws Exception {
-        assertEquals(
-                "1000",
-                Files.readString(Path.of("/proc/" + pid(connect()) + "/oom_score_adj"))
-                        .strip());
+    void theKernelEndsAServerEarlierWhileItIsFarIntoItsLimit_andAlwaysBeforeTheNode() throws Exception {
+        long bystander = pid(connect());
+        long postmaster =
+                ProcessHandle.of(bystander).orElseThrow().parent().orElseThrow().pid();
+        int calm = OomScore.ofTenant(OomScore.LOWEST, 0.2);
+        Connection greedy = connect();
+
+        hold(greedy, "large", LIMIT_MIB / 2);
+        Awaitility.await("a higher score").until(() -> score(bystander) > calm && score(postmaster) > calm);
+        greedy.close();
+
+        Awaitility.await("a lower score").until(() -> score(bystander) <= calm);
+        assertTrue(score(bystander) > score(ProcessHandle.current().pid()));
+    }
+
+    private static int score(long pid) throws IOException {
+        return Integer.parseInt(
+                Files.readString(Path.of("/proc/" + pid + "/oom_score_adj")).strip());
     }
 
     @Test

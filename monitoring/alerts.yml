@@ -317,7 +317,7 @@ groups:
           description: Such a database gets no snapshots, so its recovery takes longer and its commits will wait.
           runbook_url: operations/alerts.md#spg99checkpointshanging
       - alert: Spg99GatewayFull
-        expr: spg99_database_problems{cause="gateway_full"} > 0
+        expr: sum by (job, instance) (spg99_database_problems{cause="gateway_full"}) > 0
         for: 1m
         labels:
           severity: warning

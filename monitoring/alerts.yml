@@ -42,7 +42,11 @@ groups:
           severity: warning
         annotations:
           summary: A disk of {{ $labels.node }} is nearly full, too small for its caches, or cannot be written
-          description: A full disk stops the Safekeeper and the databases of this node.
+          description: >-
+            A full disk stops the Safekeeper and the databases of this node.
+            {{- with printf "topk(1, spg99_database_local_disk_bytes{job=%q, node=%q})" $labels.job $labels.node | query }}
+            Database {{ . | first | label "database" }} takes most, with {{ . | first | value | humanize1024 }}B.
+            {{- end }}
           runbook_url: operations/alerts.md#spg99disknearlyfull
       - alert: Spg99CertificateExpiring
         expr: max by (job, node) (spg99_health_problems{kind="certificate"}) > 0
@@ -82,7 +86,11 @@ groups:
           severity: critical
         annotations:
           summary: The cluster has no memory for further databases
-          description: Wakes wait for room or fail with 53000. Running databases keep working.
+          description: >-
+            Wakes wait for room or fail with 53000. Running databases keep working.
+            {{- with printf "topk(1, spg99_database_memory_bytes{job=%q})" $labels.job | query }}
+            Database {{ . | first | label "database" }} uses most, with {{ . | first | value | humanize1024 }}B.
+            {{- end }}
           runbook_url: operations/alerts.md#spg99clusterfull
       - alert: Spg99ClusterNearlyFull
         expr: max by (job) (spg99_health_problems{kind="cluster_nearly_full"}) > 0
@@ -90,7 +98,11 @@ groups:
           severity: warning
         annotations:
           summary: The cluster is nearly full
-          description: Less than a tenth of the memory for databases is left for wakes.
+          description: >-
+            Less than a tenth of the memory for databases is left for wakes.
+            {{- with printf "topk(1, spg99_database_memory_bytes{job=%q})" $labels.job | query }}
+            Database {{ . | first | label "database" }} uses most, with {{ . | first | value | humanize1024 }}B.
+            {{- end }}
           runbook_url: operations/alerts.md#spg99clusternearlyfull
       - alert: Spg99NoRoomForFailover
         expr: max by (job) (spg99_health_problems{kind="no_room_for_failover"}) > 0
@@ -278,8 +290,26 @@ groups:
           severity: warning
         annotations:
           summary: Commits are slow on {{ $labels.instance }}
-          description: One commit in ten waits at least {{ $value | humanizeDuration }} for the Safekeepers.
+          # The Safekeepers serve all nodes, so the WAL of any node can be the cause.
+          description: >-
+            One commit in ten waits at least {{ $value | humanizeDuration }} for the Safekeepers.
+            {{- with printf "topk(1, spg99_database_cpu_used{job=%q, instance=%q})" $labels.job $labels.instance | query }}
+            Database {{ . | first | label "database" }} uses most CPU, with {{ . | first | value }}.
+            {{- end }}
+            {{- with printf "topk(1, spg99_database_wal_bytes_per_second{job=%q})" $labels.job | query }}
+            Database {{ . | first | label "database" }} writes most WAL, with {{ . | first | value | humanize1024 }}B/s.
+            {{- end }}
           runbook_url: operations/alerts.md#spg99commitsslow
+      - alert: Spg99DatabaseHeldBack
+        # A limit is lifted whenever nobody else needs the machine, so the series has gaps.
+        expr: max by (job, database) (max_over_time(spg99_database_held_back[2m])) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Database {{ $labels.database }} has been held back for an hour
+          description: It wants more than it can have. 'spg99 top' says what is limited.
+          runbook_url: operations/alerts.md#spg99databaseheldback
       - alert: Spg99CommitsWaiting
         expr: sum by (job) (spg99_database_problems{cause="commits_wait"}) > 0
         for: 1m

@@ -560,3 +560,75 @@ tests:
         eval_time: 49m
         exp_samples: [{labels: '{alertname="Spg99ScrubLate", job="spg99"}', value: 1}]
       - {expr: *firing, eval_time: 50m}
+
+  # A short gap does not end the alert, and a shorter time raises none.
+  - interval: 1m
+    input_series:
+      - series: 'spg99_database_held_back{job="spg99", instance="db1", node="db1", database="aa"}'
+        values: 1+0x29 stale 1+0x33 stale
+      - series: 'spg99_database_held_back{job="spg99", instance="db1", node="db1", database="bb"}'
+        values: _x10 1+0x54 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 59m}
+      - expr: *firing
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="Spg99DatabaseHeldBack", job="spg99", database="aa"}', value: 1}]
+      - {expr: *firing, eval_time: 68m}
+
+  # An alert about a shared resource names its largest user, if there is one.
+  - interval: 1m
+    input_series:
+      - {series: 'spg99_health_problems{job="spg99", instance="db1", kind="disk", node="db2"}', values: 1+0x20}
+      - {series: 'spg99_health_problems{job="spg99", instance="db1", kind="disk", node="db3"}', values: 1+0x20}
+      - {series: 'spg99_health_problems{job="spg99", instance="db1", kind="cluster_full"}', values: 1+0x20}
+      - {series: 'spg99_health_problems{job="spg99", instance="db1", kind="cluster_nearly_full"}', values: 1+0x20}
+      - {series: 'spg99_commit_latency_seconds_bucket{job="spg99", instance="db1", le="1"}', values: 0+60x20}
+      - {series: 'spg99_commit_latency_seconds_bucket{job="spg99", instance="db1", le="+Inf"}', values: 0+60x20}
+      - {series: 'spg99_database_local_disk_bytes{job="spg99", instance="db1", node="db1", database="aa"}', values: 4096+0x20}
+      - {series: 'spg99_database_local_disk_bytes{job="spg99", instance="db2", node="db2", database="bb"}', values: 2048+0x20}
+      - {series: 'spg99_database_local_disk_bytes{job="spg99", instance="db2", node="db2", database="cc"}', values: 1024+0x20}
+      - {series: 'spg99_database_memory_bytes{job="spg99", instance="db2", node="db2", database="cc"}', values: 1024+0x20}
+      - {series: 'spg99_database_cpu_used{job="spg99", instance="db1", node="db1", database="aa"}', values: 1.5+0x20}
+      - {series: 'spg99_database_cpu_used{job="spg99", instance="db2", node="db2", database="bb"}', values: 2+0x20}
+      - {series: 'spg99_database_wal_bytes_per_second{job="spg99", instance="db2", node="db2", database="bb"}', values: 2048+0x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: Spg99DiskNearlyFull
+        exp_alerts:
+          - exp_labels: {job: spg99, node: db2, severity: warning}
+            exp_annotations:
+              summary: A disk of db2 is nearly full, too small for its caches, or cannot be written
+              description: A full disk stops the Safekeeper and the databases of this node. Database bb takes most, with 2kiB.
+              runbook_url: operations/alerts.md#spg99disknearlyfull
+          - exp_labels: {job: spg99, node: db3, severity: warning}
+            exp_annotations:
+              summary: A disk of db3 is nearly full, too small for its caches, or cannot be written
+              description: A full disk stops the Safekeeper and the databases of this node.
+              runbook_url: operations/alerts.md#spg99disknearlyfull
+      - eval_time: 15m
+        alertname: Spg99ClusterFull
+        exp_alerts:
+          - exp_labels: {job: spg99, severity: critical}
+            exp_annotations:
+              summary: The cluster has no memory for further databases
+              description: Wakes wait for room or fail with 53000. Running databases keep working. Database cc uses most, with 1kiB.
+              runbook_url: operations/alerts.md#spg99clusterfull
+      - eval_time: 15m
+        alertname: Spg99ClusterNearlyFull
+        exp_alerts:
+          - exp_labels: {job: spg99, severity: warning}
+            exp_annotations:
+              summary: The cluster is nearly full
+              description: Less than a tenth of the memory for databases is left for wakes. Database cc uses most, with 1kiB.
+              runbook_url: operations/alerts.md#spg99clusternearlyfull
+      - eval_time: 15m
+        alertname: Spg99CommitsSlow
+        exp_alerts:
+          - exp_labels: {job: spg99, instance: db1, severity: warning}
+            exp_annotations:
+              summary: Commits are slow on db1
+              description: >-
+                One commit in ten waits at least 900ms for the Safekeepers. Database aa uses most CPU, with 1.5.
+                Database bb writes most WAL, with 2kiB/s.
+              runbook_url: operations/alerts.md#spg99commitsslow

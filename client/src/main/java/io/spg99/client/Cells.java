@@ -48,8 +48,11 @@ final class Cells {
         if (field.equals("room") && value.isObject()) {
             return bytes(value.number("left_bytes")) + " left";
         }
-        if (field.equals("max_wal_rate")) {
+        if (field.equals("max_wal_rate") || field.equals("wal_bytes_per_second")) {
             return bytes(value.number()) + "/s";
+        }
+        if (field.equals("cpu_used")) {
+            return String.format(Locale.ROOT, "%.2f", value.number());
         }
         if (field.endsWith("_bytes")) {
             return bytes(value.number());

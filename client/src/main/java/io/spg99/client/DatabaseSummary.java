@@ -13,6 +13,7 @@ final class DatabaseSummary {
             "restoring",
             "import",
             "last_error",
+            "held_back",
             "parent",
             "branched_at",
             "prepared",

@@ -46,7 +46,10 @@ final class MonitoringCommands {
                                 "[TENANT/DB]",
                                 "Show the awake databases, or the load of one. A terminal keeps refreshing.",
                                 MonitoringCommands::top)
-                        .examples("", "acme/shop"),
+                        .option(
+                                "--sort FIGURE",
+                                "List the largest first by load (default), cpu, wal, memory, disk or connections.")
+                        .examples("", "--sort disk", "acme/shop"),
                 Command.of(
                                 "queries",
                                 "TENANT/DB",
@@ -66,6 +69,9 @@ final class MonitoringCommands {
     }
 
     private static void top(Call call) {
+        if (call.has("--sort") && call.optionalArgument(0).isPresent()) {
+            throw Failure.wrongCall("--sort orders the list of all databases: leave out TENANT/DB");
+        }
         if (call.caller().terminal().isPresent() && call.output().isTable()) {
             Watch.untilInterrupted(call, output -> top(call, output));
         }
@@ -77,21 +83,26 @@ final class MonitoringCommands {
             Json metrics = call.api().get(Api.query(call.database().path() + "/metrics", "range", "15m"));
             Optional<Json> newest = newest(metrics);
             if (newest.isPresent()) {
-                output.one(output.isTable() ? readable(newest.get(), metrics) : newest.get());
+                output.one(output.isTable() ? withCurrent(call, readable(newest.get(), metrics)) : newest.get());
             } else if (output.isTable()) {
                 output.text("asleep for at least 15 minutes", Json.object());
             } else {
                 output.one(Json.object());
             }
         } else {
-            output.list(
-                    DatabaseCommands.databases(call, Optional.empty()).stream()
-                            .filter(database -> !database.text("state").equals("stopped"))
-                            .sorted((one, other) -> Double.compare(
-                                    other.number("active_connections"), one.number("active_connections")))
-                            .toList(),
-                    DatabaseCommands.COLUMNS);
+            AwakeDatabases.print(
+                    call,
+                    output,
+                    call.value("--sort").map(AwakeDatabases.Order::parse).orElse(AwakeDatabases.Order.LOAD));
         }
+    }
+
+    /** Adds what the stored metrics lack. Their figures are still worth showing if the database does not answer. */
+    private static Json withCurrent(Call call, Json figures) {
+        Api.Answer answer = call.api().send("GET", call.database().path(), "");
+        Json database = answer.status() == 200 ? answer.json() : Json.object();
+        return figures.with("local disk", bytes(database, "local_disk_bytes"))
+                .with("held back", database.get("held_back"));
     }
 
     /** Returns the last complete step, or the current one if there is no other. The server's figures arrive late. */

@@ -331,6 +331,7 @@ export class DatabasePage {
       <p>${stateView(state)} <span>${state.startsWith('import_') ? nothing : hint}</span></p>
       ${isLost() ? nothing : this.phasesView(database)}
       ${lastErrorView(database)}
+      ${database.held_back ? html`<p><b>${t('held_back')}:</b> <span lang="en">${database.held_back}</span></p>` : nothing}
       <dl class="figures">
         <div><dt>${t('profile')}</dt><dd>${database.current_profile} <small>${profileSize(database.current_profile)}</small></dd></div>
         <div><dt>${t('connections')}</dt><dd>${count(database.active_connections)}</dd></div>

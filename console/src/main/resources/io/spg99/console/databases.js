@@ -21,7 +21,7 @@ const SHOWN = 50;
 /** After an event, so that a burst of them asks once. */
 const SOON_MS = 150;
 
-/** For what happens without an event: connections. */
+/** For what happens without an event: connections and load. */
 const REFRESH_MS = 10_000;
 
 /** While all that is shown sleeps, and nothing has happened since the last time. */
@@ -37,6 +37,10 @@ const COLUMNS = [
   { name: 'state', sort: 'state' },
   { name: 'profile', sort: 'profile' },
   { name: 'connections', sort: 'active_connections', wide: true },
+  { name: 'cpu_used', sort: 'cpu_used', wide: true },
+  { name: 'wal_rate', sort: 'wal_bytes_per_second', wide: true },
+  { name: 'memory_used', sort: 'memory_bytes', wide: true },
+  { name: 'local_disk', sort: 'local_disk_bytes', wide: true },
   { name: 'storage', sort: 'storage_bytes', wide: true },
   { name: 'last_used', sort: 'last_used_at', wide: true },
 ];
@@ -244,7 +248,7 @@ export class DatabasesPage {
    * @param {(id: string | null) => boolean} isGone
    */
   rowView(database, depth, isGone) {
-    const { tenant, name, parent, parent_id, state, last_error } = database;
+    const { tenant, name, parent, parent_id, state, last_error, held_back, cpu_used } = database;
     return html`<tr>
       <td class="name">
         <div class=${depthClass(depth)}>
@@ -256,12 +260,16 @@ export class DatabasesPage {
       <td>
         ${stateView(shownState(database))}
         ${state === 'ready' && last_error ? html`<small class="tag problem" title=${last_error}>${t('problem_other')}</small>` : nothing}
+        ${held_back ? html`<small class="tag" title=${held_back}>${t('held_back')}</small>` : nothing}
       </td>
       <td>
         ${database.current_profile}${database.target_profile === database.current_profile ? nothing : html` → ${database.target_profile}`}
       </td>
       <td class="wide">${count(database.active_connections)}</td>
-      <td class="wide">${size(database.storage_bytes)}</td>
+      <td class="wide">${cpu_used === undefined ? '–' : count(cpu_used)}</td>
+      ${[database.wal_bytes_per_second, database.memory_bytes, database.local_disk_bytes, database.storage_bytes].map(
+        (bytes) => html`<td class="wide">${size(bytes)}</td>`,
+      )}
       <td class="wide" title=${moment(database.last_used_at)}>${ago(database.last_used_at)}</td>
       <td class="actions">
         ${canWake(database) ? html`<button class="quiet small" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}

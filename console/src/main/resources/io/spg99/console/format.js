@@ -42,7 +42,7 @@ export function moment(time) {
 }
 
 /**
- * @param {number | null} bytes
+ * @param {number | null | undefined} bytes
  * @returns {string} like "1.2 GB"
  */
 export function size(bytes) {

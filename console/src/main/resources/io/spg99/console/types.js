@@ -41,6 +41,11 @@
  * @property {string[]} [allowed_addresses]
  * @property {number | null} [max_storage_bytes]
  * @property {number | null} [max_wal_rate]
+ * @property {number} [cpu_used]
+ * @property {number} [wal_bytes_per_second]
+ * @property {number} [memory_bytes]
+ * @property {number} [local_disk_bytes]
+ * @property {string} [held_back]
  * @property {string | null} last_error
  * @property {number | null} storage_bytes
  * @property {string | null} wal_lsn

@@ -3,6 +3,7 @@ package io.spg99.tests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Metrics;
@@ -26,8 +27,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class MonitoringIT {
 
     /** These need a fault or a bucket. {@link ReferencePagesTest} holds the reference page to the code. */
-    private static final Set<String> CONDITIONAL =
-            Set.of("spg99_health_problems", "spg99_damaged_objects", "spg99_object_storage_requests_total");
+    private static final Set<String> CONDITIONAL = Set.of(
+            "spg99_health_problems",
+            "spg99_damaged_objects",
+            "spg99_object_storage_requests_total",
+            "spg99_database_held_back");
 
     private static final String COMMITS = "spg99_commit_latency_seconds_count";
 
@@ -49,7 +53,8 @@ class MonitoringIT {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("watched"), dev.user(), dev.password());
                 Statement statement = connection.createStatement()) {
             assertOnlyWritesAreMeasured(statement);
-            assertEveryMetricExists();
+            assertItsLoadIsShown(statement);
+            assertEveryMetricExists(statement);
             assertTheLogNamesTheDatabase();
         } finally {
             assertEquals(
@@ -75,13 +80,34 @@ class MonitoringIT {
         assertTrue(scrape().sum(COMMITS) < written.sum(COMMITS) + 10_000, "read-only commits were measured");
     }
 
-    private void assertEveryMetricExists() throws IOException {
+    private static void work(Statement statement) throws SQLException {
+        statement.execute("INSERT INTO item SELECT generate_series(1, 20000)");
+    }
+
+    private void assertItsLoadIsShown(Statement statement) {
+        Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+            work(statement);
+            JsonNode listed = dev.api()
+                    .get("/v2/dbs?search=demo/watched&sort=-cpu_used")
+                    .body()
+                    .at("/items/0");
+            String metrics = scrape().text();
+            for (String field : List.of("cpu_used", "wal_bytes_per_second", "memory_bytes", "local_disk_bytes")) {
+                assertTrue(listed.path(field).asDouble() > 0, field + " of " + listed);
+            }
+            assertTrue(metrics.contains("spg99_database_wal_bytes_per_second{database=" + listed.path("id")), metrics);
+        });
+    }
+
+    /** Only a database that works has a series for its CPU and its WAL. */
+    private void assertEveryMetricExists(Statement statement) throws IOException {
         Set<String> named = MonitoringFiles.metrics();
         assertTrue(named.containsAll(CONDITIONAL) && named.contains(COMMITS), named.toString());
         named.removeAll(CONDITIONAL);
         String reference = Files.readString(Path.of("..", "docs/reference/metrics.md"));
         CONDITIONAL.forEach(name -> assertTrue(reference.contains("\n| `" + name + "` "), name));
         Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+            work(statement);
             String text = scrape().text();
             assertEquals(
                     List.of(),

@@ -19,6 +19,7 @@ import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.ColdStarts;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseCatalog;
+import io.spg99.lifecycle.database.DatabaseLoads;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseTimings;
 import io.spg99.lifecycle.database.DatabaseWarmUp;
@@ -111,6 +112,13 @@ final class ComputeRole {
                 node.config().getBytes("spg99.pageserver.wal-for-snapshot"),
                 node.resources().databaseProblems());
         lags.bindTo(node.resources().meters());
+        node.system()
+                .scheduler()
+                .scheduleWithFixedDelay(
+                        DatabaseLoads.RANK_INTERVAL,
+                        DatabaseLoads.RANK_INTERVAL,
+                        lags.loads()::rank,
+                        node.system().executionContext());
         double recoveryBound =
                 node.config().getDuration("spg99.compute.recovery-bound").toMillis() / 1000.0;
         Gauge.builder("spg99.recovery.bound.seconds", () -> recoveryBound)

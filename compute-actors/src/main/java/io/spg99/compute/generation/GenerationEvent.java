@@ -155,7 +155,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
             Optional<String> heldBack,
             Duration withheldCpu)
             implements GenerationEvent {
-        /** A node lists the reasons of many databases in one message. */
+        /** The reason is a sentence or two, in a cell of a table. */
         public static final int HELD_BACK_BYTES = 300;
 
         public Load {

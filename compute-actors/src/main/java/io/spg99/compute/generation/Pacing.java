@@ -26,6 +26,11 @@ record Pacing(WritePace pace, boolean slows, Duration waited, Optional<Lsn> chec
         return new Pacing(pace, false, Duration.ZERO, Optional.empty(), Optional.empty());
     }
 
+    /** Returns what the database says about itself while it has a rate. */
+    Optional<String> reason() {
+        return slows ? Optional.of("its writes are slowed until its snapshots have caught up") : Optional.empty();
+    }
+
     /**
      * Returns the state for the next sample. Blocks.
      *

@@ -191,7 +191,7 @@ final class ServerMonitor {
                             checkpointSamples > SAMPLES_OF_A_CHECKPOINT,
                             pacing.walEnd(),
                             localDiskBytes(),
-                            heldBack(),
+                            heldBack().or(pacing::reason),
                             node.cpu().withheld(node.files().run().pgdata(spec))));
         });
     }

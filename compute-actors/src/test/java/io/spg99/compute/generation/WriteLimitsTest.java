@@ -398,6 +398,8 @@ class WriteLimitsTest {
                 HANG,
                 event -> event instanceof GenerationEvent.Load load
                                 && load.wantsSnapshot()
+                                && load.heldBack().isPresent()
+                                && load.walEnd().isPresent()
                                 && load.recovery().orElseThrow().toDays() > 1
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());

@@ -69,6 +69,9 @@ public final class DatabaseSearch {
         }
     }
 
+    /** @param others has the rows that complete the page, in a list that begins with {@code awake} */
+    public record WithAllAwake(List<DatabaseRow> awake, Found others) {}
+
     private final Sql sql;
 
     DatabaseSearch(Sql sql) {
@@ -76,7 +79,30 @@ public final class DatabaseSearch {
     }
 
     public CompletionStage<Found> find(Question question) {
-        return sql.transaction(connection -> new Found(rows(connection, question), states(connection, question)));
+        return sql.transaction(connection -> new Found(
+                rows(connection, question, wanted(question), question.limit(), question.offset()),
+                states(connection, question)));
+    }
+
+    /** For an order that only the awake databases know. It reads no more sleeping ones than a page has. */
+    public CompletionStage<WithAllAwake> findWithAllAwake(Question question) {
+        return sql.transaction(connection -> {
+            Conditions ready = wanted(question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);
+            List<DatabaseRow> awake = rows(connection, question, ready, Integer.MAX_VALUE, 0);
+            // The state would not do here, because it can change between the two statements.
+            Conditions rest = wanted(question)
+                    .and("d.id <> ALL (?)", awake.stream().map(DatabaseRow::id).toList());
+            int missing = Math.clamp(question.offset() + question.limit() - awake.size(), 0, question.limit());
+            List<DatabaseRow> others =
+                    rows(connection, question, rest, missing, Math.max(0, question.offset() - awake.size()));
+            return new WithAllAwake(awake, new Found(others, states(connection, question)));
+        });
+    }
+
+    private static Conditions wanted(Question question) {
+        Conditions wanted = matching(question);
+        question.state().ifPresent(state -> wanted.and(ImportRows.hasState(state), state.word()));
+        return wanted;
     }
 
     private static Conditions matching(Question question) {
@@ -88,14 +114,12 @@ public final class DatabaseSearch {
     }
 
     /** Sorts nothing but ids: the rows themselves are wide, and only some are wanted. */
-    private static List<DatabaseRow> rows(Connection connection, Question question) throws SQLException {
-        Conditions wanted = matching(question);
-        question.state().ifPresent(state -> wanted.and(ImportRows.hasState(state), state.word()));
+    private static List<DatabaseRow> rows(
+            Connection connection, Question question, Conditions wanted, int limit, long offset) throws SQLException {
         String order = " ORDER BY " + order(question);
         String select = DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
                 + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
-        return queryPlannedEachTime(
-                connection, select, DatabaseRows::row, wanted.values(question.limit(), question.offset()));
+        return queryPlannedEachTime(connection, select, DatabaseRows::row, wanted.values(limit, offset));
     }
 
     /** An index serves a descending order only without {@code NULLS LAST}. */

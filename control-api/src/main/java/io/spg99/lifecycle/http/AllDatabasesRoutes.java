@@ -3,21 +3,26 @@ package io.spg99.lifecycle.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.DatabaseSearch;
 import io.spg99.lifecycle.catalog.DatabaseSearch.Order;
+import io.spg99.lifecycle.database.DatabaseReply.Described;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.model.DatabaseView;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** The databases of all tenants that a key sees, in one list. */
 record AllDatabasesRoutes(ApiServices services) {
 
     private static final int SEARCH_LENGTH = 200;
-    private static final String ORDERS =
-            String.join(", ", Arrays.stream(Order.values()).map(Order::word).toList());
+    private static final String ORDERS = String.join(
+            ", ",
+            Stream.concat(
+                            Arrays.stream(Order.values()).map(Order::word),
+                            Arrays.stream(LoadField.values()).map(LoadField::word))
+                    .toList());
 
     record Answer(List<ObjectNode> items, long total, int limit, long offset, Map<String, Long> states) {}
 
@@ -40,27 +45,48 @@ record AllDatabasesRoutes(ApiServices services) {
         boolean descending = sort.startsWith("-");
         int limit = request.limit();
         long offset = request.offset();
-        Order order = Order.parse(descending ? sort.substring(1) : sort)
+        String word = descending ? sort.substring(1) : sort;
+        Optional<LoadField> load = LoadField.parse(word);
+        Order order = (load.isPresent() ? Optional.of(Order.TENANT) : Order.parse(word))
                 .orElseThrow(() -> ApiError.parameter(
                         "sort", "must be one of " + ORDERS + ", with a leading minus for descending order"));
-        DatabaseSearch.Question question =
-                new DatabaseSearch.Question(request.key().tenantId(), text, state, order, descending, limit, offset);
+        DatabaseSearch.Question question = new DatabaseSearch.Question(
+                request.key().tenantId(), text, state, order, descending && load.isEmpty(), limit, offset);
+        return load.map(field -> byLoad(question, field, descending)).orElseGet(() -> byCatalog(question));
+    }
+
+    private CompletionStage<HttpResponse> byCatalog(DatabaseSearch.Question question) {
         return services.catalog()
                 .search()
                 .find(question)
-                .thenCompose(found -> new LiveViews(services.databases())
+                .thenCompose(found -> new LiveViews(services)
                         .of(found.rows())
-                        .thenApply(views -> LiveOrder.sort(views, question))
-                        .thenCompose(this::withImports)
-                        .thenCompose(views -> ReadersFields.addDsn(views, services))
-                        .thenApply(views ->
-                                Responses.ok(new Answer(views, total(found, state), limit, offset, found.states()))));
+                        .thenCompose(page -> answer(question, found, LiveOrder.sort(page, question))));
     }
 
-    private CompletionStage<List<ObjectNode>> withImports(List<DatabaseView> views) {
-        return ImportField.addTo(views.stream().map(DatabaseAnswers::json).toList(), services.catalog())
-                .thenCompose(items -> NextJobField.addTo(items, services.catalog()))
-                .thenCompose(items -> ParentField.update(items, services.catalog()));
+    /** The catalog knows no load, so all awake databases are asked, whichever page is wanted. */
+    private CompletionStage<HttpResponse> byLoad(
+            DatabaseSearch.Question question, LoadField field, boolean descending) {
+        return services.catalog()
+                .search()
+                .findWithAllAwake(question)
+                .thenCompose(found -> new LiveViews(services)
+                        .of(found.awake())
+                        .thenApply(awake -> Stream.concat(
+                                        LiveOrder.sort(awake, field, descending).stream()
+                                                .skip(question.offset())
+                                                .limit(question.limit()),
+                                        found.others().rows().stream().map(row -> new Described(row.shown())))
+                                .toList())
+                        .thenCompose(page -> answer(question, found.others(), page)));
+    }
+
+    private CompletionStage<HttpResponse> answer(
+            DatabaseSearch.Question question, DatabaseSearch.Found found, List<Described> page) {
+        return new LiveViews(services)
+                .items(page)
+                .thenApply(items -> Responses.ok(new Answer(
+                        items, total(found, question.state()), question.limit(), question.offset(), found.states())));
     }
 
     private static long total(DatabaseSearch.Found found, Optional<Lifecycle> state) {

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.compute.log.SlowedWrites;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -143,27 +142,15 @@ final class DatabaseRoutes {
         Optional<Lifecycle> state = state(request);
         int limit = request.limit();
         long offset = request.offset();
+        LiveViews live = new LiveViews(services);
         Optional<ApiKey> branchKey = request.caller().filter(ApiKey::isBranchKey);
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> parentFilter(request, tenant)
                         .thenCompose(parent ->
                                 catalog.databases().list(tenant.id(), state, parent, branchKey, limit, offset)))
-                .thenCompose(page -> new LiveViews(services.databases())
-                        .of(page.items())
-                        .thenCompose(this::withAddresses)
+                .thenCompose(page -> live.of(page.items())
+                        .thenCompose(live::items)
                         .thenApply(items -> Responses.page(new Page<>(items, page.total()), limit, offset)));
-    }
-
-    private CompletionStage<List<ObjectNode>> withAddresses(List<DatabaseView> views) {
-        return catalog.allowedAddresses()
-                .of(views.stream().map(DatabaseView::id).toList())
-                .thenApply(allowed -> views.stream()
-                        .map(view -> AddressesField.with(view, allowed.getOrDefault(view.id(), List.of())))
-                        .toList())
-                .thenCompose(items -> ImportField.addTo(items, catalog))
-                .thenCompose(items -> NextJobField.addTo(items, catalog))
-                .thenCompose(items -> ParentField.update(items, catalog))
-                .thenCompose(items -> ReadersFields.addDsn(items, services));
     }
 
     /** A name means the database that has it now. If none has, it means the deleted ones that had it. */
@@ -198,6 +185,7 @@ final class DatabaseRoutes {
                     Map<String, Object> fields = new LinkedHashMap<>(causes);
                     slowed.ifPresent(text -> fields.put("writes_slowed", text));
                     if (reply instanceof DatabaseReply.Described described) {
+                        fields.putAll(LoadField.all(described.load()));
                         described
                                 .recovery()
                                 .ifPresent(time -> fields.put(

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.DatabaseSearch;
-import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.database.DatabaseReply.Described;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
@@ -12,20 +12,27 @@ final class LiveOrder {
 
     private LiveOrder() {}
 
-    static List<DatabaseView> sort(List<DatabaseView> page, DatabaseSearch.Question question) {
+    static List<Described> sort(List<Described> page, DatabaseSearch.Question question) {
         boolean descending = question.descending();
         return switch (question.order()) {
-            case LAST_USED_AT -> by(page, view -> view.lastUsedAt().orElse(null), descending);
-            case ACTIVE_CONNECTIONS -> by(page, DatabaseView::activeConnections, descending);
-            case STORAGE_BYTES -> by(page, view -> view.storageBytes().orElse(null), descending);
-            case PROFILE -> by(page, DatabaseView::currentProfile, descending);
+            case LAST_USED_AT -> by(page, one -> one.view().lastUsedAt().orElse(null), descending);
+            case ACTIVE_CONNECTIONS -> by(page, one -> one.view().activeConnections(), descending);
+            case STORAGE_BYTES -> by(page, one -> one.view().storageBytes().orElse(null), descending);
+            case PROFILE -> by(page, one -> one.view().currentProfile(), descending);
             case NAME, TENANT, STATE, CREATED_AT -> page;
         };
     }
 
+    static List<Described> sort(List<Described> awake, LoadField field, boolean descending) {
+        return by(
+                awake,
+                one -> one.load().map(load -> field.of(load).doubleValue()).orElse(null),
+                descending);
+    }
+
     /** As in the catalog, a missing figure comes last. Equal ones keep the catalog's order. */
-    private static <T extends Comparable<T>> List<DatabaseView> by(
-            List<DatabaseView> page, Function<DatabaseView, @Nullable T> figure, boolean descending) {
+    private static <T extends Comparable<T>> List<Described> by(
+            List<Described> page, Function<Described, @Nullable T> figure, boolean descending) {
         Comparator<T> direction = descending ? Comparator.reverseOrder() : Comparator.naturalOrder();
         return page.stream()
                 .sorted(Comparator.comparing(figure, Comparator.nullsLast(direction)))

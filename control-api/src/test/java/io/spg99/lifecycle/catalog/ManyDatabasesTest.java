@@ -175,6 +175,14 @@ class ManyDatabasesTest {
         }
         work.put("the newest", () -> search(all, any, Order.CREATED_AT, true));
         work.put("the ready ones", () -> search(all, ready, Order.LAST_USED_AT, true));
+        work.put(
+                "all by load",
+                () -> catalog.search()
+                        .findWithAllAwake(new DatabaseSearch.Question(all, "", any, Order.TENANT, false, PAGE, 0)));
+        work.put(
+                "one tenant's by load",
+                () -> catalog.search()
+                        .findWithAllAwake(new DatabaseSearch.Question(one, "", any, Order.TENANT, false, PAGE, 0)));
         work.put("the stopped ones", () -> search(all, Optional.of(Lifecycle.STOPPED), Order.TENANT, false));
         work.put("a tenant's list", () -> databases.list(large.id(), any, PAGE, 0));
         work.put("a tenant's ready ones", () -> databases.list(large.id(), ready, PAGE, 0));

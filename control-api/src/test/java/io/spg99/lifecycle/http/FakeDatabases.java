@@ -9,6 +9,7 @@ import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.StatementsSeen;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.History;
@@ -69,6 +70,9 @@ final class FakeDatabases implements Databases, Histories {
 
     /** What each database was last restored from, by its id. */
     final Map<String, Copy> restored = new ConcurrentHashMap<>();
+
+    /** What each database says that it uses, by its ID. */
+    final Map<String, CurrentLoad> loads = new ConcurrentHashMap<>();
 
     /** How each trial stands, by its ID. It runs until a test changes that. */
     final Map<String, HistoryReply> trials = new ConcurrentHashMap<>();
@@ -182,7 +186,12 @@ final class FakeDatabases implements Databases, Histories {
     @Override
     public CompletionStage<DatabaseReply> describe(String databaseId) {
         return Optional.ofNullable(known.get(databaseId))
-                .map(database -> done(new DatabaseReply.Described(view(database))))
+                .map(database -> done(new DatabaseReply.Described(
+                        view(database),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.ofNullable(loads.get(databaseId)))))
                 .orElseGet(() -> done(new DatabaseReply.NotFound()));
     }
 

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.DatabaseSearch;
 import io.spg99.lifecycle.catalog.DatabaseSearch.Order;
+import io.spg99.lifecycle.database.DatabaseReply.Described;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
@@ -33,7 +34,9 @@ class LiveOrderTest {
     private static List<String> names(Order order, boolean descending) {
         DatabaseSearch.Question question =
                 new DatabaseSearch.Question(Optional.empty(), "", Optional.empty(), order, descending, 10, 0);
-        return LiveOrder.sort(PAGE, question).stream().map(DatabaseView::name).toList();
+        return LiveOrder.sort(PAGE.stream().map(Described::new).toList(), question).stream()
+                .map(one -> one.view().name())
+                .toList();
     }
 
     @Test

@@ -518,6 +518,7 @@ record CommandRouter(
             actor.log().name(after);
             if (!(after instanceof Existing existing) || existing.isAsleep()) {
                 actor.problems().clear();
+                actor.loads().clear();
             }
             parts.replicas.onPersisted(after, all);
             if (before instanceof Existing from && after instanceof Existing to) {

@@ -381,7 +381,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 open,
                 services,
                 timings,
-                services.historyServices().lags().problems().reporter(id));
+                services.historyServices().lags().problems().reporter(id),
+                services.historyServices().lags().loads().reporter(id));
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
@@ -437,6 +438,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private void onPreRestart(DatabaseState state) {
         actor.problems().clear();
+        actor.loads().clear();
         lag.clear();
         router.parts().jobs.releaseWake();
         router.parts().standby.forgetMetrics();
@@ -447,6 +449,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Before the end of the recovery, {@code state} is incomplete. {@link OpenRequests} then refuses the requests. */
     private void onPostStop(DatabaseState state) {
         actor.problems().clear();
+        actor.loads().clear();
         lag.clear();
         router.parts().jobs.releaseWake();
         router.parts().standby.forgetMetrics();

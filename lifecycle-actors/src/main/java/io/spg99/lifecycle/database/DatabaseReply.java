@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.LifecycleMessage;
+import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.preflight.Obstacle;
@@ -32,11 +33,22 @@ public sealed interface DatabaseReply extends LifecycleMessage {
      * @param keptFor  how long a deletion by the API would keep the data
      * @param recovery the estimated time of a recovery of a running database
      * @param jobs     a sentence for each scheduled job that keeps the database awake
+     * @param load     what its writer takes of its machine
      */
-    record Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery, List<String> jobs)
+    record Described(
+            DatabaseView view,
+            Optional<Duration> keptFor,
+            Optional<Duration> recovery,
+            List<String> jobs,
+            Optional<CurrentLoad> load)
             implements DatabaseReply {
         public Described {
             jobs = List.copyOf(Objects.requireNonNullElse(jobs, List.of()));
+        }
+
+        public Described(
+                DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery, List<String> jobs) {
+            this(view, keptFor, recovery, jobs, Optional.empty());
         }
 
         public Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery) {

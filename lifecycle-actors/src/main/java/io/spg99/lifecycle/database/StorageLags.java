@@ -37,6 +37,7 @@ public final class StorageLags {
     private final long walForSnapshot;
     private final DatabaseProblems problems;
     private final SlotMetrics slots = new SlotMetrics();
+    private final DatabaseLoads loads;
 
     // Each reporter has a key of its own, because the next actor of a database may start before the last has ended.
     private final Map<Object, Lag> databases = new ConcurrentHashMap<>();
@@ -53,6 +54,7 @@ public final class StorageLags {
     public StorageLags(Clock clock, long walForSnapshot, DatabaseProblems problems) {
         this.problems = problems;
         this.clock = clock;
+        this.loads = new DatabaseLoads(clock);
         this.walForSnapshot = walForSnapshot;
     }
 
@@ -64,6 +66,7 @@ public final class StorageLags {
     public void bindTo(MeterRegistry meters) {
         slots.bindTo(meters);
         problems.bindTo(meters);
+        loads.bindTo(meters);
         registry = Optional.of(meters);
         addGauges(meters, SafekeeperGroup.FIRST);
         groups.keySet().forEach(group -> addGauges(meters, group));
@@ -113,6 +116,10 @@ public final class StorageLags {
 
     public SlotMetrics slots() {
         return slots;
+    }
+
+    public DatabaseLoads loads() {
+        return loads;
     }
 
     DatabaseProblems problems() {

@@ -640,13 +640,17 @@ final class World {
 
     /** Describes the database; pools and quorum, where there are any, answer with this. */
     DatabaseView describe(int connections, Lsn end) {
+        return describeFully(connections, end).view();
+    }
+
+    DatabaseReply.Described describeFully(int connections, Lsn end) {
         TestProbe<DatabaseReply> probe = kit.createTestProbe();
         database.tell(new Database.Describe(probe.getRef()));
         expectActivityQuestion().tell(activity(connections, connections, 0));
         quorum.expectMessageClass(QuorumCommand.GetPositions.class)
                 .replyTo()
                 .tell(new QuorumReply.Positions(1, end, Map.of()));
-        return probe.expectMessageClass(DatabaseReply.Described.class).view();
+        return probe.expectMessageClass(DatabaseReply.Described.class);
     }
 
     PoolsEvent.Activity activity(int connections, int leases, int waiting) {

@@ -400,6 +400,26 @@ class ConsoleIT {
         assertEquals(List.of(), browser.complaints());
     }
 
+    @Test
+    void givenABusyDatabase_whenTheListIsSortedByCpu_thenItComesFirstWithItsFigures() throws Exception {
+        api.post("/v2/tenants/demo/dbs", "{\"name\":\"reports\"}");
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("reports"), dev.user(), dev.password());
+                Statement statement = connection.createStatement()) {
+            login(api);
+            browser.click("th button", "CPU");
+            Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+                statement.execute("SELECT count(*) FROM (SELECT generate_series(1, 5000000)) AS numbers");
+                assertTrue(browser.shows("th[aria-sort=descending]", "CPU"));
+                assertTrue(browser.shows("tbody tr:first-child", "reports"));
+                assertTrue(browser.shows("tbody tr:first-child td:nth-child(5)", "0."));
+                assertTrue(browser.shows("tbody tr:first-child td:nth-child(7)", "MB"));
+            });
+            assertEquals(List.of(), browser.complaints());
+        } finally {
+            api.delete("/v2/tenants/demo/dbs/reports?force=true&purge=true");
+        }
+    }
+
     /** The line comes by itself, is no markup, and is there when the server that said it is gone. */
     @Test
     void givenAnOpenLog_whenAClientCausesAnError_thenItIsThereAndStays() throws SQLException {

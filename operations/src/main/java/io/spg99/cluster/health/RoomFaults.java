@@ -32,7 +32,8 @@ record RoomFaults(Map<Kind, Cause> causes, Map<String, Long> refusals) {
     private static final double NEARLY_FULL = 0.1;
 
     private static final String FIX =
-            "add a compute node or memory, or shorten idle timeouts; 'spg99 nodes' shows the room of each node";
+            "add a compute node or memory, or shorten idle timeouts; 'spg99 nodes' shows the room of each node,"
+                    + " and 'spg99 top --sort memory' the databases that use most";
 
     /** @param fault as it was at {@code last} */
     private record Cause(Fault fault, Instant first, Instant last, boolean counts) {}

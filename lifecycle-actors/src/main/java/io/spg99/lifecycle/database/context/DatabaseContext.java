@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.context;
 
 import io.spg99.lifecycle.database.Database.Command;
+import io.spg99.lifecycle.database.DatabaseLoads;
 import io.spg99.lifecycle.database.DatabaseProblems;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseServices;
@@ -21,6 +22,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  *
  * @param timings are to be used instead of those in {@code services}, because the system database has shorter ones
  * @param problems takes the causes that {@code last_error}, health and the alerts show
+ * @param loads takes the load reports of the writer, for the API and the gauges
  */
 public record DatabaseContext(
         String id,
@@ -30,9 +32,10 @@ public record DatabaseContext(
         OpenRequests openRequests,
         DatabaseServices services,
         DatabaseTimings timings,
-        DatabaseProblems.Reporter problems) {
+        DatabaseProblems.Reporter problems,
+        DatabaseLoads.Reporter loads) {
 
-    /** A released constructor. Health does not show the problems of its actor. */
+    /** A released constructor. Health and the gauges show neither the problems nor the load of its actor. */
     public DatabaseContext(
             String id,
             ActorContext<Command> context,
@@ -41,11 +44,25 @@ public record DatabaseContext(
             OpenRequests openRequests,
             DatabaseServices services,
             DatabaseTimings timings) {
-        this(id, context, timers, log, openRequests, services, timings, new DatabaseProblems().reporter(id));
+        this(
+                id,
+                context,
+                timers,
+                log,
+                openRequests,
+                services,
+                timings,
+                new DatabaseProblems().reporter(id),
+                new DatabaseLoads(services.clock()).reporter(id));
     }
 
     public Instant now() {
         return services.clock().instant();
+    }
+
+    /** Returns the name of the node that runs this generation. */
+    public String nodeOf(int generation) {
+        return services.relocation().nodeOf(id, generation).orElse(services.workerId());
     }
 
     public TimelineHistories histories() {

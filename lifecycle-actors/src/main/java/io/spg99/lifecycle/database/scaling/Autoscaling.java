@@ -111,6 +111,7 @@ public final class Autoscaling {
                 waitingClients,
                 storage.storedBytes(database),
                 actor.now());
+        actor.loads().add(load, actor.nodeOf(load.generation()), actor.now());
         storage.onLoad(database, load);
         if (load.wantsSnapshot()) {
             storage.requireSnapshot(database);

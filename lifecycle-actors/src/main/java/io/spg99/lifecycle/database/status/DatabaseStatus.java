@@ -109,7 +109,8 @@ public final class DatabaseStatus {
                         Optional.of(
                                 actor.services().historyServices().deletions().periodOf(database)),
                         storage.recovery(database),
-                        demand.jobs())
+                        demand.jobs(),
+                        actor.loads().load(actor.now()))
                 : new DatabaseReply.NotFound();
     }
 
@@ -148,10 +149,7 @@ public final class DatabaseStatus {
                 demand.isWakeDeferred(),
                 trouble(database),
                 autoscaling.lastDecision());
-        String worker = actor.services()
-                .relocation()
-                .nodeOf(actor.id(), database.generation())
-                .orElse(actor.services().workerId());
+        String worker = actor.nodeOf(database.generation());
         return live.view(database, worker, actor.services().enforced(), history(database), readers(database));
     }
 

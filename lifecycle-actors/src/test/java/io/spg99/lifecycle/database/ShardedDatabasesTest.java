@@ -11,7 +11,9 @@ import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.History;
@@ -42,6 +44,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.SerializationTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -118,6 +122,28 @@ class ShardedDatabasesTest {
                 new DatabaseReply.Unavailable("later"),
                 new DatabaseReply.Unavailable("moved", true));
         Stream.concat(leases, others).forEach(message -> serialization.verifySerialization(message, true));
+    }
+
+    record PreviousDescribed(DatabaseView view) implements LifecycleMessage {}
+
+    @Test
+    void givenADescriptionWithALoad_thenBothReleasesReadEachOthersForm() {
+        DatabaseView view = DatabaseView.of(Samples.spec("db1"), "ready", Instant.EPOCH);
+        CurrentLoad load = new CurrentLoad(1.25, 2, 1L << 33, 4, Optional.of("it has one CPU"));
+        DatabaseReply described =
+                new DatabaseReply.Described(view, Optional.empty(), Optional.empty(), List.of(), Optional.of(load));
+        assertEquals(described, readAs(described, DatabaseReply.Described.class));
+        assertEquals(new PreviousDescribed(view), readAs(described, PreviousDescribed.class));
+        assertEquals(
+                new DatabaseReply.Described(view), readAs(new PreviousDescribed(view), DatabaseReply.Described.class));
+    }
+
+    private static Object readAs(LifecycleMessage message, Class<?> type) {
+        Serialization serialization = SerializationExtension.get(KIT.system());
+        int serializer = serialization.findSerializerFor(message).identifier();
+        return serialization
+                .deserialize(serialization.serialize(message).get(), serializer, type.getName())
+                .get();
     }
 
     /** Some of them hold an array, so their JSON is compared. */

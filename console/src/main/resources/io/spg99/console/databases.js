@@ -31,18 +31,28 @@ const WAIT_FOR_TYPING_MS = 150;
 
 const STATES = ['ready', 'booting', 'stopping', 'stopped', 'creating', 'deleting', 'error'];
 
-/** @type {{name: string, sort: string, wide?: boolean}[]} */
+/** @typedef {{name: string, sort: string, wide?: boolean}} Column */
+
+/** @type {Column[]} */
 const COLUMNS = [
   { name: 'name', sort: 'tenant' }, // as it is written: tenant / name
   { name: 'state', sort: 'state' },
   { name: 'profile', sort: 'profile' },
+];
+
+/** @type {Column[]} */
+const USE = [
   { name: 'connections', sort: 'active_connections', wide: true },
+  { name: 'storage', sort: 'storage_bytes', wide: true },
+  { name: 'last_used', sort: 'last_used_at', wide: true },
+];
+
+/** These replace USE while the list is sorted by one of them, because a laptop has no room for both. @type {Column[]} */
+const LOAD = [
   { name: 'cpu_used', sort: 'cpu_used', wide: true },
   { name: 'wal_rate', sort: 'wal_bytes_per_second', wide: true },
   { name: 'memory_used', sort: 'memory_bytes', wide: true },
   { name: 'local_disk', sort: 'local_disk_bytes', wide: true },
-  { name: 'storage', sort: 'storage_bytes', wide: true },
-  { name: 'last_used', sort: 'last_used_at', wide: true },
 ];
 
 export class DatabasesPage {
@@ -162,6 +172,10 @@ export class DatabasesPage {
     update();
   }
 
+  showsLoad() {
+    return LOAD.some(({ sort }) => this.sort.endsWith(sort));
+  }
+
   view() {
     return html`<header class="title">
         <h1>${t('databases')}</h1>
@@ -192,7 +206,7 @@ export class DatabasesPage {
         : html`<table class="list databases">
               <thead>
                 <tr>
-                  ${COLUMNS.map((column) => this.headView(column))}
+                  ${[...COLUMNS, ...(this.showsLoad() ? LOAD : USE)].map((column) => this.headView(column))}
                   <th><span class="unseen">${t('more', { name: '' })}</span></th>
                 </tr>
               </thead>
@@ -228,10 +242,13 @@ export class DatabasesPage {
       <div class="chips" role="group" aria-label=${t('state')}>
         ${chip('')} ${STATES.filter((state) => found.states[state] || this.state === state).map(chip)}
       </div>
+      <button class="chip" aria-pressed=${this.showsLoad()} @click=${() => this.look({ sort: this.showsLoad() ? COLUMNS[0].sort : '-cpu_used' })}>
+        ${t('by_load')}
+      </button>
     </div>`;
   }
 
-  /** @param {{name: string, sort: string, wide?: boolean}} column */
+  /** @param {Column} column */
   headView({ name, sort, wide }) {
     const up = this.sort === sort;
     const down = this.sort === `-${sort}`;
@@ -265,12 +282,13 @@ export class DatabasesPage {
       <td>
         ${database.current_profile}${database.target_profile === database.current_profile ? nothing : html` → ${database.target_profile}`}
       </td>
-      <td class="wide">${count(database.active_connections)}</td>
-      <td class="wide">${cpu_used === undefined ? '–' : count(cpu_used)}</td>
-      ${[database.wal_bytes_per_second, database.memory_bytes, database.local_disk_bytes, database.storage_bytes].map(
-        (bytes) => html`<td class="wide">${size(bytes)}</td>`,
-      )}
-      <td class="wide" title=${moment(database.last_used_at)}>${ago(database.last_used_at)}</td>
+      ${this.showsLoad()
+        ? [cpu_used === undefined ? '–' : count(cpu_used), ...[database.wal_bytes_per_second, database.memory_bytes, database.local_disk_bytes].map(size)].map(
+            (figure) => html`<td class="wide">${figure}</td>`,
+          )
+        : html`<td class="wide">${count(database.active_connections)}</td>
+            <td class="wide">${size(database.storage_bytes)}</td>
+            <td class="wide" title=${moment(database.last_used_at)}>${ago(database.last_used_at)}</td>`}
       <td class="actions">
         ${canWake(database) ? html`<button class="quiet small" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}
         ${canStop(database) ? html`<button class="quiet small" @click=${() => stop(database)}>${t('stop')}</button>` : nothing}

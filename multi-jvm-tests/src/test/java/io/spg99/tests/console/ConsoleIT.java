@@ -406,13 +406,13 @@ class ConsoleIT {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("reports"), dev.user(), dev.password());
                 Statement statement = connection.createStatement()) {
             login(api);
-            browser.click("th button", "CPU");
+            browser.click(".chip", "By load");
             Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
                 statement.execute("SELECT count(*) FROM (SELECT generate_series(1, 5000000)) AS numbers");
                 assertTrue(browser.shows("th[aria-sort=descending]", "CPU"));
                 assertTrue(browser.shows("tbody tr:first-child", "reports"));
-                assertTrue(browser.shows("tbody tr:first-child td:nth-child(5)", "0."));
-                assertTrue(browser.shows("tbody tr:first-child td:nth-child(7)", "MB"));
+                assertTrue(browser.shows("tbody tr:first-child td:nth-child(4)", "0."));
+                assertTrue(browser.shows("tbody tr:first-child td:nth-child(6)", "MB"));
             });
             assertEquals(List.of(), browser.complaints());
         } finally {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Metrics;
@@ -16,10 +17,12 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator's tools read from a running platform: its metrics and its log. */
 @Slow
@@ -46,7 +49,8 @@ class MonitoringIT {
     }
 
     @Test
-    void givenADatabaseInUse_thenItsCommitsAreMeasuredTheLogNamesItAndEveryMetricExists() throws Exception {
+    void givenADatabaseInUse_thenItsCommitsAreMeasuredTheLogNamesItAndEveryMetricExists(@TempDir Path directory)
+            throws Exception {
         assertEquals(
                 201,
                 dev.api().post("/v2/tenants/demo/dbs", "{\"name\":\"watched\"}").status());
@@ -54,6 +58,7 @@ class MonitoringIT {
                 Statement statement = connection.createStatement()) {
             assertOnlyWritesAreMeasured(statement);
             assertItsLoadIsShown(statement);
+            assertTopShowsIt(statement, directory);
             assertEveryMetricExists(statement);
             assertTheLogNamesTheDatabase();
         } finally {
@@ -97,6 +102,22 @@ class MonitoringIT {
             }
             assertTrue(metrics.contains("spg99_database_wal_bytes_per_second{database=" + listed.path("id")), metrics);
         });
+    }
+
+    private void assertTopShowsIt(Statement statement, Path directory)
+            throws IOException, ReflectiveOperationException, SQLException {
+        try (ResidentClient client = new ResidentClient(directory)) {
+            client.installIn(directory);
+            work(statement);
+            String table = Programs.run(
+                    List.of(directory.resolve("spg99").toString(), "top", "--sort", "wal"),
+                    Map.of("SPG99_URL", dev.get("api_url"), "SPG99_TOKEN", dev.get("api_key")),
+                    "",
+                    Limits.HANG);
+            assertTrue(
+                    table.lines().anyMatch(line -> line.matches("demo/watched .* \\d\\.\\d\\d .*B/s .*B .*B.*")),
+                    table);
+        }
     }
 
     /** Only a database that works has a series for its CPU and its WAL. */

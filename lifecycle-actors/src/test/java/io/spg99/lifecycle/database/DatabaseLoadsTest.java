@@ -60,7 +60,8 @@ class DatabaseLoadsTest {
                 false,
                 end,
                 9,
-                heldBack);
+                heldBack,
+                Duration.ZERO);
     }
 
     private Optional<CurrentLoad> after(int second, int generation, long cpuMillis, long walEnd) {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
@@ -393,6 +394,9 @@ class BranchesTest {
         ofDatabase.add("purge_needs_id");
         // Only the GET of one database has these, if it is awake or was slowed.
         ofDatabase.addAll(List.of("awake_because", "estimated_recovery_seconds", "writes_slowed"));
+        // Only an awake database has these.
+        CurrentLoad load = new CurrentLoad(0, 0, 0, 0, Optional.of("it is held back"));
+        ofDatabase.addAll(LoadField.all(Optional.of(load)).keySet());
         assertEquals(fields(schemas.at("/Database/properties")), ofDatabase);
     }
 

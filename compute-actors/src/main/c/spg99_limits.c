@@ -1,18 +1,21 @@
 /*
- * Enforces a database's limits on its size and on its rate of WAL, while a statement runs.
+ * Enforces a database's limits on its size and on its rate of WAL, and its share of the disk, while a statement runs.
  *
  * The library is loaded twice. LD_PRELOAD puts it in front of the calls with which PostgreSQL extends a file, and
  * shared_preload_libraries then calls _PG_init in the postmaster. The limits are in a file that every process maps, so
  * the agent's changes apply at once, and SQL cannot reach them.
- * A second such file has the rates to which the agent slows writes while snapshots lag behind.
+ * A second such file has the rates to which the agent slows writes while snapshots lag behind, and a third
+ * one has the free space that the server must leave on the disk.
  *
  * This file decides to whom the limits apply. The other parts are in the directory spg99_limits:
  *
+ *    disk.c        holds a statement back that would fill the node's disk
  *    file_calls.c  intercepts the calls that write to a file
  *    pace.c        says how long a process must wait for snapshots
  *    storage.c     refuses to extend a file beyond the limit
  *    vacuum.c      lets indexes reuse the pages that a VACUUM has emptied
  *    wal_rate.c    makes a process wait that has written WAL too fast
+ *    writeback.c   keeps sorts and loads from delaying the syncs of Safekeepers
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -26,10 +29,12 @@ PG_MODULE_MAGIC;
 /* The postmaster works in its data directory, which is two levels below the node's run directory. */
 #define LIMITS_FILE "spg99_limits"
 #define PACE_FILE "spg99_pace"
+#define DISK_FILE "spg99_disk"
 #define COUNTERS_FILE "../../.limit-counters"
 
 const struct limits *limits;
 struct pace *pace;
+struct disk *disk;
 struct counters *counters;
 struct accounts *accounts;
 
@@ -45,6 +50,9 @@ static enum activity {
 
 /* Whether the statement that began last is a command such as VACUUM, and not a query. */
 static bool in_utility;
+
+/* Whether the transaction has run a DELETE, which needs WAL before VACUUM can free anything. */
+static bool has_deleted;
 
 /*** To whom the limits apply ***/
 
@@ -68,6 +76,12 @@ bool
 is_writing(void)
 {
     return GetTopTransactionIdIfAny() != 0 || (in_utility && !XactReadOnly);
+}
+
+bool
+is_freeing(void)
+{
+    return activity == FREEING || has_deleted;
 }
 
 bool
@@ -155,6 +169,7 @@ static void
 limits_run(EXECUTOR_RUN_PARAMETERS)
 {
     in_utility = false;
+    has_deleted |= execution->operation == CMD_DELETE;
     RUN_AS(activity_of_write(), next_run(EXECUTOR_RUN_ARGUMENTS));
 }
 
@@ -163,6 +178,21 @@ static void
 limits_finish(QueryDesc *execution)
 {
     RUN_AS(activity_of_write(), next_finish(execution));
+}
+
+static void
+limits_transaction(XactEvent event, void *argument)
+{
+    (void) argument;
+    /* The system database has no floor. It commits now and then even beside a database that is alone. */
+    if (event == XACT_EVENT_PRE_COMMIT && GetTopTransactionIdIfAny() != 0 && disk->floor_bytes != 0 && is_tenant())
+        note_commit();
+    if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+    {
+        has_deleted = false;
+        end_transaction_on_disk();
+        end_transaction_for_writeback();
+    }
 }
 
 /*** Loading ***/
@@ -187,6 +217,7 @@ _PG_init(void)
 {
     static struct counters unread;
     static struct pace unset;
+    static struct disk undivided;
 
     if (!process_shared_preload_libraries_in_progress)
         return;
@@ -196,6 +227,9 @@ _PG_init(void)
     pace = map_file(PACE_FILE, sizeof(*pace), PROT_READ | PROT_WRITE);
     if (pace == NULL)
         pace = &unset;
+    disk = map_file(DISK_FILE, sizeof(*disk), PROT_READ | PROT_WRITE);
+    if (disk == NULL)
+        disk = &undivided;
     accounts = mmap(NULL, sizeof(*accounts), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (accounts != MAP_FAILED)
         limits = map_file(LIMITS_FILE, sizeof(*limits), PROT_READ);
@@ -212,5 +246,6 @@ _PG_init(void)
     ExecutorRun_hook = limits_run;
     next_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
     ExecutorFinish_hook = limits_finish;
+    RegisterXactCallback(limits_transaction, NULL);
     install_wal_rate();
 }

@@ -957,7 +957,7 @@ typedef struct
 
 typedef struct
 {
-    char skipped_1[8];
+    CmdType operation;
     PlannedStmt *plannedstmt;
     const char *sourceText;
     char skipped_2[56];

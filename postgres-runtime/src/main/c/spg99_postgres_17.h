@@ -249,7 +249,10 @@ extern void *hash_seq_search(HASH_SEQ_STATUS *status);
 /*** storage/lwlock.h, utils/wait_event.h ***/
 
 #define NUM_INDIVIDUAL_LWLOCKS 53
+#define WAIT_EVENT_BUFFILE_WRITE 0x0A000005
 #define WAIT_EVENT_DATA_FILE_EXTEND 0x0A00000D
+#define WAIT_EVENT_DATA_FILE_WRITE 0x0A000014
+#define WAIT_EVENT_REORDER_BUFFER_WRITE 0x0A000028
 
 /*** replication/slot.h, replication/walsender_private.h ***/
 

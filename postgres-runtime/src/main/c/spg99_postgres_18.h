@@ -257,7 +257,10 @@ extern void *hash_seq_search(HASH_SEQ_STATUS *status);
 /*** storage/lwlock.h, utils/wait_event.h ***/
 
 #define NUM_INDIVIDUAL_LWLOCKS 54
+#define WAIT_EVENT_BUFFILE_WRITE 0x0A000008
 #define WAIT_EVENT_DATA_FILE_EXTEND 0x0A000011
+#define WAIT_EVENT_DATA_FILE_WRITE 0x0A000018
+#define WAIT_EVENT_REORDER_BUFFER_WRITE 0x0A00002C
 #define WAIT_EVENT_DATA_FILE_READ 0x0A000015
 
 /*** storage/aio.h, storage/aio_internal.h ***/

@@ -40,6 +40,7 @@
 struct libc libc;
 char agent_directory[DIRECTORY_BYTES];
 const BackendType *backend_type;
+bool is_disk_divided;
 
 #define FIND(name, symbol) (*(void **) &(name) = dlsym(RTLD_NEXT, symbol))
 
@@ -83,6 +84,7 @@ __attribute__((constructor)) static void prepare(void)
     if (libc.open == NULL)
         find_libc();
     backend_type = dlsym(RTLD_DEFAULT, "MyBackendType");
+    is_disk_divided = dlsym(RTLD_DEFAULT, "spg99_limits_checks_disk") != NULL;
     if (given == NULL || given[0] == '\0')
         return;
     if (strlen(given) >= sizeof(agent_directory))

@@ -27,6 +27,7 @@
 #pragma weak MyDatabaseId
 #pragma weak PG_exception_stack
 #pragma weak ParallelWorkerNumber
+#pragma weak PostmasterPid
 #pragma weak ProcDiePending
 #pragma weak ProcessInterrupts
 #pragma weak ProcessUtility_hook
@@ -83,12 +84,28 @@ struct pace
     _Atomic uint64_t wal_end;  /* they set this when they write WAL to its file */
 };
 
+/* The file through which the agent divides the node's disk (DiskFile.java). A floor of zero holds nothing back. */
+struct disk
+{
+    _Atomic int64_t floor_bytes;         /* the free space that statements must leave, */
+    _Atomic int64_t credit_end;          /* while written_bytes is below this */
+    _Atomic int64_t highest_floor_bytes; /* the floor after that */
+    _Atomic int64_t patience_ns;         /* how long statements wait for room before they fail */
+    _Atomic uint64_t snapshot_end;       /* later WAL raises the floor, */
+    _Atomic int64_t most_for_wal_bytes;  /* by at most this much */
+    _Atomic int64_t written_bytes;       /* the server's processes add to this what may have made its files grow */
+    _Atomic int64_t short_ns;            /* they set this when a statement lacks room, on CLOCK_MONOTONIC */
+    _Atomic uint64_t wal_start;          /* they set these to the end of the WAL at its first and its last write */
+    _Atomic uint64_t wal_end;
+};
+
 /* The file to which all servers of a node add (LimitCounters.java). */
 struct counters
 {
     _Atomic int64_t refusals;
     _Atomic int64_t waited_ns;
     _Atomic int64_t paced_ns;
+    _Atomic uint64_t committers[2]; /* the last two servers that have committed; see writeback.c */
 };
 
 struct pace_account
@@ -108,6 +125,10 @@ struct accounts
     _Atomic int64_t paid_until_ns;   /* when all WAL so far would have been written at that rate */
     struct pace_account large;
     struct pace_account small;
+    _Atomic int64_t free_bytes;             /* on the disk, at the last measurement */
+    _Atomic int64_t written_at_measurement; /* written_bytes at that time */
+    _Atomic int64_t measured_ns;
+    _Atomic int64_t short_since_ns;         /* since when statements have lacked room, or zero */
 };
 
 /* A preloaded library comes first in every symbol lookup, so it must export only the calls that it intercepts. */
@@ -118,12 +139,23 @@ struct accounts
 /* NULL unless this process belongs to a server that has loaded the library as a module. */
 extern const struct limits *limits;
 extern struct pace *pace;
+extern struct disk *disk;
 extern struct counters *counters;
 extern struct accounts *accounts;
 
 bool is_limited_in_size(void);
 bool is_limited_in_rate(void);
 bool is_writing(void);
+bool is_freeing(void);
+
+/* disk.c */
+
+void check_disk_for_extension(int64_t bytes);
+void check_disk_for_temporary_file(int64_t bytes);
+void note_wal_on_disk(uint64_t end);
+void check_disk_for_wal(void);
+void wait_for_disk(void);
+void end_transaction_on_disk(void);
 
 /* pace.c */
 
@@ -147,6 +179,14 @@ void run_second_vacuum(VacuumStmt *second);
 
 void install_wal_rate(void);
 void watch_wal_rate(void);
+void request_wait(void);
+bool may_wait_in_transaction(void);
+
+/* writeback.c */
+
+void note_commit(void);
+void end_transaction_for_writeback(void);
+void pace_writeback(int file, off_t offset, off_t bytes, bool temporary);
 
 #pragma GCC visibility pop
 

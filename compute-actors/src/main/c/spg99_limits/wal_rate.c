@@ -136,7 +136,7 @@ wait_for(int64_t (*remaining_ns)(void), uint32_t event, _Atomic int64_t *counter
 }
 
 /* Every lightweight lock holds interrupts. */
-static bool
+bool
 may_wait_in_transaction(void)
 {
     return InterruptHoldoffCount == 0 && CritSectionCount == 0 && IsTransactionState();
@@ -155,9 +155,19 @@ wait_in_statement(void)
     wait_for_limit();
     if (remaining_in_statement_ns() > 0 && may_wait_in_transaction())
         wait_for(remaining_in_statement_ns, WaitEventExtensionNew(PACE_EVENT), &counters->paced_ns, &pace->waited_ns);
+    /* This one is last, because it can raise an error. PostgreSQL allows that while it reports a line. */
+    wait_for_disk();
 }
 
 /*** During a statement ***/
+
+void
+request_wait(void)
+{
+    report_requested = true;
+    LogMemoryContextPending = true;
+    InterruptPending = true;
+}
 
 static bool
 has_rate(void)
@@ -172,11 +182,7 @@ request_wait_if_due(void)
         return;
     charge();
     if (remaining_for_limit_ns() >= SHORTEST_WAIT_NS || remaining_in_statement_ns() >= SHORTEST_WAIT_NS)
-    {
-        report_requested = true;
-        LogMemoryContextPending = true;
-        InterruptPending = true;
-    }
+        request_wait();
 }
 
 static void

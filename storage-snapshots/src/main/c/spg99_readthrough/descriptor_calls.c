@@ -129,7 +129,7 @@ EXPORT int open(const char *path, int flags, ...)
         int fd = opened(LIBC(open)(path, flags, mode), NULL);
 
         if (fd >= 0 && fd < MAX_FD)
-            fds[fd].temporary = true;
+            fds[fd].temporary = !is_disk_divided;
         return fd;
     }
     if (before_open(path, flags, &entry) != 0)

@@ -99,6 +99,9 @@ extern char agent_directory[DIRECTORY_BYTES];
 /* MyBackendType, or NULL if this program is not PostgreSQL. */
 extern const BackendType *backend_type;
 
+/* Whether the library spg99_limits is preloaded too, which knows how much of the disk this server may take. */
+extern bool is_disk_divided;
+
 void find_libc(void);
 
 /* waiting.c */

@@ -1,5 +1,5 @@
 /*
- * Keeps temporary files from filling the disk. All databases of a node share that disk, often with a Safekeeper. A sort
+ * Keeps temporary files from filling the disk, in a server without spg99_limits such as that of a prepare script. A sort
  * or a hash gets ENOSPC when less than the reserve is free, so that there is still room for WAL.
  */
 #include <errno.h>

@@ -172,6 +172,9 @@ public final class Computes {
                         .withLibraries(config.getStringList(LibraryNames.ALLOWED)),
                 Confinement.of(config));
         resources.addFirst(compute);
+        if (member.roles().contains(Role.PAGESERVER) || member.roles().contains(Role.SAFEKEEPER)) {
+            compute.disk().shareWithStorage();
+        }
         for (String parameter : config.hasPath(PARAMETERS) ? config.getStringList(PARAMETERS) : List.<String>of()) {
             String[] parts = parameter.split("=", 2);
             compute.setDefault(parts[0], parts[1]);

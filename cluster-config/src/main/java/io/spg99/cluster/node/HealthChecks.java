@@ -93,7 +93,8 @@ final class HealthChecks {
                         () -> view(nodes), result, limits.safekeeperLagBytes(), ClusterClock.CLOCK)),
                 "health-collector"));
         SelfCheck.Subject subject = subject(limits);
-        SelfCheck check = new SelfCheck(subject, limits, node.resources().meters(), this::noticedFaults);
+        SelfCheck check = new SelfCheck(
+                subject, limits, node.resources().meters(), this::noticedFaults, node.resources()::largestOnDisk);
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage, () -> !started), "health-reporter");
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));

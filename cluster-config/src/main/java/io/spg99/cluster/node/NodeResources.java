@@ -7,6 +7,7 @@ import io.spg99.cluster.health.RequestOutcomes;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.generation.CommitLatency;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
@@ -229,6 +230,15 @@ final class NodeResources implements AutoCloseable {
     Optional<PostgresBuilds> builds() {
         return storage.state() == Future.State.SUCCESS
                 ? Optional.of(storage.resultNow().builds())
+                : Optional.empty();
+    }
+
+    /** Returns the database that takes most of the disk of this node's servers. Does not block. */
+    Optional<DiskShares.Largest> largestOnDisk() {
+        return storage.state() == Future.State.SUCCESS
+                ? storage.resultNow()
+                        .compute()
+                        .flatMap(compute -> compute.disk().largest())
                 : Optional.empty();
     }
 

@@ -3,6 +3,8 @@ package io.spg99.compute.generation;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.cpu.CpuSharing;
+import io.spg99.compute.disk.DiskShare;
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.role.SharedRoles;
@@ -51,6 +53,7 @@ public class ComputeNode implements AutoCloseable {
 
     private final MemoryLedger ledger;
     private final CpuSharing cpu = new CpuSharing();
+    private final DiskShares disk;
     private final TlsFiles tlsFiles;
     private final ServerLogs logs;
     private final PostgresLauncher launcher;
@@ -135,7 +138,8 @@ public class ComputeNode implements AutoCloseable {
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries =
                 new AgentQueries(runDirectory, images, programs.statistics().isPresent());
-        this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);
+        this.disk = new DiskShares(runDirectory.root(), images::cache);
+        this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs, disk);
         this.files = new GenerationFiles(runDirectory, images, wal, user, blocking);
         this.provisioner = new ServerProvisioner(
                 runDirectory,
@@ -151,6 +155,7 @@ public class ComputeNode implements AutoCloseable {
         this.isOwnServer =
                 address -> OwnAddresses.isOwn(address.getAddress()) && runDirectory.hasServerAt(address.getPort());
         tlsFiles.follow();
+        disk.start();
         chargeSpare();
         if (guard.isEmpty()) {
             LOG.warn("running without the guard library, which was not built: a commit that is cancelled"
@@ -248,6 +253,7 @@ public class ComputeNode implements AutoCloseable {
         cleanup.endAllProcesses();
         cpu.close();
         sources.close();
+        disk.close();
         tlsFiles.close();
         provisioner.close();
         cleanup.close();
@@ -266,6 +272,15 @@ public class ComputeNode implements AutoCloseable {
     /** Limits no server until it is started. */
     public CpuSharing cpu() {
         return cpu;
+    }
+
+    public DiskShares disk() {
+        return disk;
+    }
+
+    /** Returns empty before the generation has its data directory, and after that was removed. */
+    Optional<DiskShare> diskShare(GenerationSpec spec) {
+        return disk.of(runDirectory.pgdata(spec));
     }
 
     public Executor blocking() {

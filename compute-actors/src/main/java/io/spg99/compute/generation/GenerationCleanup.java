@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PgControl;
@@ -24,23 +25,31 @@ final class GenerationCleanup {
     private final StartFiles images;
     private final PostgresLauncher launcher;
     private final ServerLogs logs;
+    private final DiskShares disk;
     private final Trash trash;
 
     /** The data directories of generations that may have processes. */
     private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
 
-    GenerationCleanup(RunDirectory run, StartFiles images, PostgresLauncher launcher, ServerLogs logs)
+    GenerationCleanup(RunDirectory run, StartFiles images, PostgresLauncher launcher, ServerLogs logs, DiskShares disk)
             throws IOException {
         this.run = run;
         this.images = images;
         this.launcher = launcher;
         this.logs = logs;
+        this.disk = disk;
         this.trash = new Trash(run.trash());
     }
 
-    /** Records that processes may run in {@code pgdata} until its generation is removed. */
-    void track(Path pgdata) {
+    /** Records that the generation may have processes and take space on the disk until it is removed. */
+    void track(GenerationSpec spec) {
+        Path pgdata = run.pgdata(spec);
         inUse.add(pgdata);
+        // A node of an earlier release may name no tenant.
+        Optional<String> tenant = spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID)
+                ? Optional.empty()
+                : Optional.of(spec.tenant().orElse(spec.databaseId()));
+        disk.add(pgdata, spec.databaseId(), tenant);
     }
 
     /**
@@ -52,6 +61,7 @@ final class GenerationCleanup {
      */
     boolean remove(GenerationSpec spec, boolean saveShutdownState, boolean mayHaveProcesses) throws IOException {
         Path pgdata = run.pgdata(spec);
+        disk.remove(pgdata);
         boolean clean = isShutDown(pgdata);
         if (mayHaveProcesses) {
             PostgresProcess.removeRemains(pgdata);

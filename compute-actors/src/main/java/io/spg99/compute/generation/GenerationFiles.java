@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
 import io.spg99.compute.image.StartFiles;
@@ -143,12 +144,13 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
         return wal.slotHold(spec);
     }
 
-    SlotStore slotStore(GenerationSpec spec, WriterAddress writer, SlotLimits limits) {
-        return new SlotStore(writer, run.pgdata(spec), spec.base().segmentSize(), walHold(spec), limits);
+    SlotStore slotStore(GenerationSpec spec, WriterAddress writer, SlotLimits limits, Optional<DiskShare> disk) {
+        return new SlotStore(writer, run.pgdata(spec), spec.base().segmentSize(), walHold(spec), limits, disk);
     }
 
     /** PostgreSQL looks for all older segments under the first TLI of its history file. Blocks. */
-    OlderWal olderWal(GenerationSpec spec, WriterAddress writer, Recovery chosen) throws IOException {
+    OlderWal olderWal(GenerationSpec spec, WriterAddress writer, Recovery chosen, Optional<DiskShare> disk)
+            throws IOException {
         Recovery recovery = asWritten(run, spec, chosen);
         return new OlderWal(
                 writer,
@@ -157,8 +159,14 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
                 spec.base().segmentSize(),
                 recovery.history(),
                 recovery.end(),
-                (from, to, directory) ->
-                        wal.fetch(spec, new Recovery(recovery.history(), to, recovery.sources()), from, directory));
+                (from, to, directory) -> {
+                    long room = disk.map(DiskShare::roomBytes).orElse(Long.MAX_VALUE);
+                    if (to.minus(from) > room) {
+                        throw new IOException("the disk has no room for the WAL that a slot needs: bytes="
+                                + to.minus(from) + " room=" + room);
+                    }
+                    wal.fetch(spec, new Recovery(recovery.history(), to, recovery.sources()), from, directory);
+                });
     }
 
     /** Writes the status file that the extension reads, and returns the cache's statistics. Blocks briefly. */

@@ -63,7 +63,10 @@ record PostgresLauncher(
     /** Where the generation's server accepts connections. */
     WriterAddress address(GenerationSpec spec, int port) throws IOException {
         return new WriterAddress(
-                settings.publicHost(), port, run.ensureSocketDirectory(spec).toString());
+                settings.publicHost(),
+                port,
+                run.ensureSocketDirectory(spec).toString(),
+                spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID));
     }
 
     /** Starts a server whose files and WAL are complete. It recovers and is promoted. Blocks. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.cpu.CpuFile;
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.limit.LimitsLibrary;
@@ -47,6 +48,7 @@ record ServerConfiguration(
         LimitsLibrary.write(pgdata, WriteLimits.NONE, user);
         PaceFile.create(pgdata, user);
         CpuFile.create(pgdata, user);
+        DiskShares.prepare(pgdata, user);
     }
 
     /** Like {@link #write(Path, String, Profile)}, with the logical replication and the libraries of one generation. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import com.typesafe.config.Config;
+import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.SlowedWrites;
@@ -30,6 +31,9 @@ final class ServerMonitor {
 
     /** A checkpoint syncs nothing and is not spread over time, so it takes seconds at most. */
     private static final int SAMPLES_OF_A_CHECKPOINT = 30;
+
+    /** The interval of checkpoints while statements lack room on the disk. */
+    private static final Duration CHECKPOINTS_FOR_DISK = Duration.ofSeconds(5);
 
     private final GenerationContext context;
     private final GenerationSpec spec;
@@ -64,6 +68,8 @@ final class ServerMonitor {
 
     /** The samples in a row in which a checkpoint was running, and none had ended. */
     private int checkpointSamples;
+
+    private Instant nextCheckpointForDisk = Instant.EPOCH;
 
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
@@ -170,12 +176,13 @@ final class ServerMonitor {
             checkpointed |= startCheckpoint() && cacheIsFull;
         }
         checkpointSamples = context.steps().isRunning(Step.CHECKPOINT) && !hasCheckpointed ? checkpointSamples + 1 : 0;
-        boolean wantsSnapshot = pace.needsSnapshot(plan())
+        boolean wantsSnapshot = needsSnapshotForDisk(pace.lag())
+                || pace.needsSnapshot(plan())
                 || (cacheIsFull && checkpointed && !context.steps().isRunning(Step.CHECKPOINT));
         usage.ifPresent(now -> {
             // A slowed server may use almost no CPU, and its rate must be renewed.
             sampleEvery(
-                    pacing.slows() || context.steps().isRunning(Step.CHECKPOINT)
+                    pacing.slows() || lacksDisk() || context.steps().isRunning(Step.CHECKPOINT)
                             ? pollInterval.reset()
                             : pollInterval.afterSample(now.cpu()));
             context.owner()
@@ -198,12 +205,30 @@ final class ServerMonitor {
 
     /** Returns the bytes that the server takes on the node's disk. */
     private long localDiskBytes() {
-        return cache.residentBlocks() * RelationFile.BLOCK;
+        return cache.residentBlocks() * RelationFile.BLOCK
+                + node.diskShare(spec).map(DiskShare::bytesBesideCache).orElse(0L);
     }
 
     /** Returns why the node lets the server use less than it wants. Health may show this, so it has no tenant's text. */
     private Optional<String> heldBack() {
-        return node.cpu().heldBack(node.files().run().pgdata(spec));
+        return lacksDisk()
+                ? Optional.of("its writes wait or fail, because its node's disk is nearly full")
+                : node.cpu().heldBack(node.files().run().pgdata(spec));
+    }
+
+    private boolean lacksDisk() {
+        return node.diskShare(spec).filter(DiskShare::isHeldBack).isPresent();
+    }
+
+    /** A server that waits for room writes too little WAL for the checkpoint and the snapshot that would free some. */
+    private boolean needsSnapshotForDisk(ReplayLag lag) {
+        Optional<DiskShare> disk = node.diskShare(spec);
+        boolean isKnown = !progress.snapshot().equals(Lsn.ZERO);
+        disk.ifPresent(share -> share.setLag(isKnown ? lag.beforeCheckpoint() + lag.afterCheckpoint() : 0));
+        if (lacksDisk() && !context.now().isBefore(nextCheckpointForDisk) && startCheckpoint()) {
+            nextCheckpointForDisk = context.now().plus(CHECKPOINTS_FOR_DISK);
+        }
+        return disk.filter(DiskShare::needsSnapshot).isPresent();
     }
 
     /** The Safekeepers need many checkpoints while snapshots fail, to stay near their limit. So a plan soon expires. */

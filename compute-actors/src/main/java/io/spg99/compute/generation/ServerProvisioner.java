@@ -76,7 +76,7 @@ final class ServerProvisioner implements AutoCloseable {
         PostgresBinaries programs = launcher.programs(spec.image());
         Prefetch<StartFiles.Chosen> choice = Prefetch.start(blocking, choose);
         Path pgdata = run.pgdata(spec);
-        cleanup.track(pgdata);
+        cleanup.track(spec);
         FileTree.makeOpen(run.database(spec));
         // A candidate cannot be held, because the guard promotes a held server as soon as it has replayed its WAL.
         boolean held = launcher.guarded() && !spec.prepareOnly();

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.slot.OlderWal;
 import io.spg99.compute.slot.SlotLimits;
@@ -38,9 +39,10 @@ final class SlotSync {
 
     void start(Recovery recovery, SlotLimits limits) {
         GenerationFiles files = context.node().files();
-        store = Optional.of(files.slotStore(context.spec(), server.address(), limits));
+        Optional<DiskShare> disk = context.node().diskShare(context.spec());
+        store = Optional.of(files.slotStore(context.spec(), server.address(), limits, disk));
         WriterAddress writer = server.address();
-        olderWal = Optional.of(() -> files.olderWal(context.spec(), writer, recovery));
+        olderWal = Optional.of(() -> files.olderWal(context.spec(), writer, recovery, disk));
         context.timers().startTimerWithFixedDelay(Timer.STORE_SLOTS, Timer.STORE_SLOTS, Duration.ZERO, INTERVAL);
     }
 

@@ -12,7 +12,8 @@ import java.nio.file.Path;
 
 /**
  * Counts what the limits have done in all servers of a node. The servers add to a file of three 64-bit integers in the
- * machine's byte order: refused writes, and the nanoseconds of waiting for the WAL rate and for snapshots. Each start of
+ * machine's byte order: refused writes, and the nanoseconds of waiting for the WAL rate and for snapshots. Two more integers tell
+ * the servers which of them have committed lately. Each start of
  * the node creates a new file.
  */
 public final class LimitCounters {
@@ -20,7 +21,7 @@ public final class LimitCounters {
     /** Servers find it relative to their data directory. */
     public static final String FILE = ".limit-counters";
 
-    private static final int BYTES = 3 * Long.BYTES;
+    private static final int BYTES = 5 * Long.BYTES;
     private static final double NANOS_PER_SECOND = 1e9;
 
     private LimitCounters() {}

@@ -1,6 +1,7 @@
 package io.spg99.compute.slot;
 
 import com.typesafe.config.Config;
+import io.spg99.compute.disk.DiskShare;
 
 /**
  * What one slot may keep before the agent drops it.
@@ -32,5 +33,15 @@ public record SlotLimits(long walBytes, long transactions) {
                 : new SlotReport.Usage(
                         ofAge,
                         "holds vacuum back by %d transactions, and the limit is %d".formatted(age, transactions));
+    }
+
+    /** Compares a slot with the room on the writer's disk. WAL from before the last wake may be in object storage only. */
+    static SlotReport.Usage onDisk(long keptBytes, DiskShare disk) {
+        long local = Math.min(keptBytes, disk.walBytes());
+        long limit = disk.slotLimit(local);
+        return new SlotReport.Usage(
+                (double) local / limit,
+                "keeps %d MiB of WAL on its node's disk, and the free space there limits it to %d MiB"
+                        .formatted(local >> 20, limit >> 20));
     }
 }

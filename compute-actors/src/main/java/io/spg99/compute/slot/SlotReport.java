@@ -36,5 +36,13 @@ public record SlotReport(List<Slot> slots, Map<String, String> dropped) {
      * @param ratio 1 at the limit
      * @param description continues a sentence whose subject is the slot
      */
-    public record Usage(double ratio, String description) {}
+    public record Usage(double ratio, String description) {
+
+        /** The part of its limit from which a slot has a warning. The alert Spg99SlotAtRisk has the same value. */
+        private static final double AT_RISK = 0.5;
+
+        public static boolean isAtRisk(Usage usage) {
+            return usage.ratio() >= AT_RISK;
+        }
+    }
 }

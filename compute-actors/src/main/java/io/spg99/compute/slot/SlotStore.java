@@ -1,5 +1,6 @@
 package io.spg99.compute.slot;
 
+import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.slot.SlotSession.Live;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -17,7 +18,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +38,10 @@ public final class SlotStore {
     private final int segmentSize;
     private final Optional<WalHold> hold;
     private final SlotLimits limits;
+    private final Optional<DiskShare> disk;
+
+    /** The slots that had a warning in the last report. No other slot is dropped at a limit. */
+    private volatile Set<String> warned = Set.of();
 
     /** Where this writer has put the hold; zero before it has. */
     private volatile Lsn held = Lsn.ZERO;
@@ -43,6 +50,18 @@ public final class SlotStore {
     private final Map<String, String> dropped = new ConcurrentHashMap<>();
 
     public SlotStore(WriterAddress writer, Path pgdata, int segmentSize, Optional<WalHold> hold, SlotLimits limits) {
+        this(writer, pgdata, segmentSize, hold, limits, Optional.empty());
+    }
+
+    /** Like the other constructor, and also limits the slots to the server's share of the disk. */
+    public SlotStore(
+            WriterAddress writer,
+            Path pgdata,
+            int segmentSize,
+            Optional<WalHold> hold,
+            SlotLimits limits,
+            Optional<DiskShare> disk) {
+        this.disk = disk;
         this.writer = writer;
         this.pgdata = pgdata;
         this.segmentSize = segmentSize;
@@ -84,6 +103,10 @@ public final class SlotStore {
                 if (change != 0) {
                     session.markStored(change);
                 }
+                if (!dropped.isEmpty()) {
+                    // Only a checkpoint removes the WAL of a dropped slot.
+                    session.checkpoint();
+                }
             }
             return report(live, end);
         }
@@ -94,7 +117,9 @@ public final class SlotStore {
         List<Live> remaining = new ArrayList<>();
         for (Live slot : live) {
             SlotReport.Usage usage = describe(slot, end).usage();
-            if (usage.ratio() <= 1 || !drop(session, slot, usage.description())) {
+            if (usage.ratio() <= 1
+                    || !warned.contains(slot.state().name())
+                    || !drop(session, slot, usage.description())) {
                 remaining.add(slot);
             }
         }
@@ -167,6 +192,10 @@ public final class SlotStore {
                 .toList();
         SlotReport report = new SlotReport(slots, dropped);
         dropped.clear();
+        warned = slots.stream()
+                .filter(slot -> SlotReport.Usage.isAtRisk(slot.usage()))
+                .map(SlotReport.Slot::name)
+                .collect(Collectors.toUnmodifiableSet());
         return report;
     }
 
@@ -181,6 +210,13 @@ public final class SlotStore {
                 state.confirmed(),
                 end.minus(Lsn.min(end, state.confirmed())),
                 retained,
-                limits.usage(retained, slot.age()));
+                usage(retained, slot.age()));
+    }
+
+    private SlotReport.Usage usage(long retained, long age) {
+        SlotReport.Usage fixed = limits.usage(retained, age);
+        return disk.map(share -> SlotLimits.onDisk(retained, share))
+                .filter(onDisk -> onDisk.ratio() > fixed.ratio())
+                .orElse(fixed);
     }
 }

@@ -10,8 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.typesafe.config.ConfigFactory;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.compute.limit.LimitCounters;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.agent.AgentSession;
@@ -24,8 +27,10 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -63,6 +68,8 @@ class WriteLimitsTest {
     /** A statement of a few MB takes minutes at this rate. */
     private static final long SLOW_RATE = 10_000;
 
+    private static final long BEYOND_ANY_DISK = 1L << 60;
+
     private static final String ROWS = "SELECT n, repeat('x', 200) FROM generate_series(1, %d) n";
     private static final String COPY = "COPY t FROM STDIN";
 
@@ -76,7 +83,10 @@ class WriteLimitsTest {
     @BeforeAll
     static void start() throws Exception {
         database = new TestDatabase(KIT);
+        LimitCounters.measure(database.run, database.platform.user(), new SimpleMeterRegistry());
         generation = database.start(2);
+        // The tests set the server's floor themselves.
+        generation.node.disk().close();
         writer = generation.configured().writer();
     }
 
@@ -87,6 +97,7 @@ class WriteLimitsTest {
             run(last, "CREATE SEQUENCE counter; SELECT nextval('counter')");
         }
         limit(MB, SLOW_RATE);
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
         assertTrue(generation.stop().orderly());
         KIT.shutdownTestKit();
     }
@@ -101,8 +112,9 @@ class WriteLimitsTest {
     }
 
     @AfterEach
-    void dropTable() throws SQLException {
+    void dropTable() throws SQLException, IOException {
         limit(0, 0);
+        floor(0, Duration.ZERO);
         session.close();
         run(other, "DROP SCHEMA test CASCADE");
         other.close();
@@ -205,6 +217,151 @@ class WriteLimitsTest {
 
         assertFull("TRUNCATE emptied");
         assertFull("INSERT INTO t VALUES (1)");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "INSERT INTO t SELECT n, repeat('x', 200) FROM generate_series(1, 10000) n",
+                COPY,
+                "CREATE INDEX ON t (id)",
+                "CREATE TEMP TABLE copied AS TABLE t",
+                "CREATE UNLOGGED TABLE copied AS TABLE t",
+                "SET LOCAL work_mem = '64kB'; SELECT * FROM t ORDER BY body, id DESC OFFSET 19999",
+                "SELECT pg_current_xact_id(), pg_logical_emit_message(true, 'test', body) FROM t"
+            })
+    void givenNoRoomOnTheDisk_thenAStatementThatAddsToItWaits_andFailsOrContinues(String sql) throws Exception {
+        fill(20_000);
+        floor(BEYOND_ANY_DISK, HANG);
+        Future<?> failing = inBackground(sql);
+        awaitWaitEvent("DiskSpace");
+        // It holds no lock that a reader, a checkpoint or the probe for hanging writers needs.
+        assertEquals("20000", ask(other, "SELECT count(*) FROM t"));
+        generation.node.queries().checkpoint(writer);
+        CommitProbe probe = new CommitProbe(writer.socket().orElseThrow(), database.base.segmentSize());
+        probe.run();
+        assertEquals("PASSED", probe.stage().name());
+
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+        ExecutionException failed =
+                assertThrows(ExecutionException.class, () -> failing.get(HANG_SECONDS, TimeUnit.SECONDS));
+        SQLException refused = assertInstanceOf(SQLException.class, failed.getCause());
+        assertEquals("53100", refused.getSQLState());
+        assertTrue(refused.toString().contains("node is nearly full"), refused.getMessage());
+        assertFull(sql);
+
+        floor(BEYOND_ANY_DISK, HANG);
+        Future<?> continuing = inBackground(sql);
+        awaitWaitEvent("DiskSpace");
+        floor(0, HANG);
+        continuing.get(HANG_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void givenAStatementThatWaitsForRoom_thenItCanBeCancelled_andItsErrorCanBeCaught() throws Exception {
+        String pid = ask(session, "SELECT pg_backend_pid()");
+        floor(BEYOND_ANY_DISK, HANG);
+        Future<?> cancelled = inBackground("INSERT INTO t " + ROWS.formatted(10_000));
+        awaitWaitEvent("DiskSpace");
+        run(other, "SELECT pg_cancel_backend(" + pid + ")");
+        assertCancelled(cancelled);
+
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+        run(session, """
+                DO $$BEGIN
+                    PERFORM pg_current_xact_id();
+                    FOR attempt IN 1..20 LOOP
+                        BEGIN
+                            PERFORM pg_logical_emit_message(true, 'test', repeat('x', 1000)) FROM generate_series(1, 20000);
+                            RAISE 'not refused';
+                        EXCEPTION WHEN disk_full THEN
+                        END;
+                    END LOOP;
+                END$$""");
+    }
+
+    @Test
+    void givenNoRoomOnTheDisk_thenStatementsThatFreeSpaceAndTheAgentWork() throws Exception {
+        run(session, "CREATE INDEX ON t (id)");
+        fill(40_000);
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+
+        for (String sql : List.of(
+                "UPDATE t SET body = '' WHERE id = 40000",
+                "DELETE FROM t WHERE id > 100",
+                "VACUUM t",
+                "VACUUM FULL t",
+                "TRUNCATE t",
+                "DROP TABLE t")) {
+            run(session, sql);
+        }
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "", HANG)) {
+            run(agent, "CREATE TABLE test.agents AS SELECT generate_series(1, 10000)");
+        }
+    }
+
+    @Test
+    void givenNoRoomOnTheDisk_thenVacuumFullCannotCopyALargeTable() throws Exception {
+        fill(60_000);
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+
+        assertFull("VACUUM FULL t");
+    }
+
+    @Test
+    void givenALowFloor_thenItHoldsOnlyUntilTheCreditIsUsed() throws Exception {
+        setWords(diskFile(), 0, 1, word(diskFile(), 4) + 4 * MB, BEYOND_ANY_DISK, 0);
+
+        fill(1_000);
+        assertFull("INSERT INTO t " + ROWS.formatted(40_000));
+    }
+
+    /** The kernel counts the dirty pages of a removed file as cancelled, so the other pages have reached the disk. */
+    @Test
+    void givenAnotherDatabaseThatCommits_thenALargeSortWritesItsFilesToTheDiskAsItGoes() throws Exception {
+        Path counters = database.run.resolve(LimitCounters.FILE);
+        assumeFalse(Files.getFileStore(counters).type().equals("tmpfs"), "needs a disk under /tmp");
+        floor(1, Duration.ZERO);
+        fill(1);
+        long postmaster = TestDatabase.postmaster(
+                        database.run.resolve(database.id).resolve("2"))
+                .orElseThrow();
+        assertEquals(postmaster, word(counters, 3) & 0xFFFFFFFFL, "its own commit is noted for the others");
+        // The mark has the time of the commit, here in the future, and a process ID.
+        setWords(counters, 4, (long) Integer.MAX_VALUE << 32 | 1);
+        Path io = Path.of("/proc", ask(session, "SELECT pg_backend_pid()"), "io");
+        long before = bytesOnDisk(io);
+
+        run(
+                session,
+                "SELECT count(*) FROM (SELECT repeat('x', 1000) || n FROM generate_series(1, 100000) n ORDER BY n DESC OFFSET 0) s");
+
+        setWords(counters, 4, 0);
+        assertTrue(bytesOnDisk(io) - before > 25 * MB, "bytes=" + (bytesOnDisk(io) - before));
+    }
+
+    private static long bytesOnDisk(Path io) throws IOException {
+        return Files.readAllLines(io).stream()
+                .filter(line -> line.contains("write_bytes"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) * (line.startsWith("cancelled") ? -1 : 1))
+                .sum();
+    }
+
+    private static Path diskFile() {
+        return database.run.resolve(database.id).resolve("2/spg99_disk");
+    }
+
+    private static void floor(long bytes, Duration patience) throws IOException {
+        setWords(diskFile(), 3, patience.toNanos());
+        setWords(diskFile(), 0, bytes, 0, bytes);
+    }
+
+    private static void setWords(Path file, int index, long... words) throws IOException {
+        ByteBuffer content = ByteBuffer.allocate(words.length * Long.BYTES).order(ByteOrder.nativeOrder());
+        content.asLongBuffer().put(words);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.write(content, (long) index * Long.BYTES);
+        }
     }
 
     @Test

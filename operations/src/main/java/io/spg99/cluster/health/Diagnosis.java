@@ -174,12 +174,23 @@ final class Diagnosis {
                 node,
                 id,
                 "Safekeeper " + id + on(node) + store.news().substring(id.length()),
-                storeFix(store)));
+                storeFix(store, node)));
     }
 
-    private static String storeFix(StoreReport store) {
+    /** Returns whether the node's Safekeeper shares its disk with a database that the disk's own fault names. */
+    private boolean namesDatabaseOnDisk(@Nullable String node) {
+        return fresh().filter(report -> report.name().equals(node))
+                .flatMap(report ->
+                        report.faults().stream().filter(fault -> fault.subject().equals(report.safekeeperDisk())))
+                .anyMatch(fault -> fault.kind() == Kind.DISK && fault.message().contains(NodeFaults.TAKES_MOST));
+    }
+
+    private String storeFix(StoreReport store, @Nullable String node) {
         if (!store.waits().isEmpty()) {
             return "see \"Safekeeper messages\" in docs/operations/troubleshooting.md";
+        }
+        if (store.hasFullDisk() && namesDatabaseOnDisk(node)) {
+            return "see the problem of that node's disk, which names the database that takes most; delete no WAL by hand";
         }
         return store.hasFullDisk()
                 ? "check that snapshots are made, or enlarge the disk, but delete no WAL by hand; it continues by itself"

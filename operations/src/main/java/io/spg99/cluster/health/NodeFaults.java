@@ -1,5 +1,6 @@
 package io.spg99.cluster.health;
 
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.log.ShownText;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.lifecycle.http.Health.Kind;
@@ -15,7 +16,17 @@ import java.util.stream.Stream;
 /** Judges a node's own measurements, and puts into words what is wrong. */
 record NodeFaults(String node, HealthSettings settings) {
 
+    /** These words are in the message of a disk's fault if it names a database. */
+    static final String TAKES_MOST = "takes most of it";
+
     Optional<Fault> of(NodeReport.Disk disk) {
+        return of(disk, Optional.empty());
+    }
+
+    /** @param onNode the database that takes most of the disk of the node's servers */
+    Optional<Fault> of(NodeReport.Disk disk, Optional<DiskShares.Largest> onNode) {
+        Optional<DiskShares.Largest> largest = onNode.filter(any -> disk.hasPostgres());
+        boolean holdsBack = largest.filter(DiskShares.Largest::holdsBack).isPresent();
         if (!disk.isWritable()) {
             return Optional.of(new Fault(
                     Kind.DISK,
@@ -24,16 +35,25 @@ record NodeFaults(String node, HealthSettings settings) {
                     "the %s disk of %s cannot be written".formatted(disk.name(), node),
                     "check the directory's permissions, and whether the kernel has made the file system read-only"));
         }
-        if (disk.freeBytes() >= settings.diskNearlyFull().on(disk)) {
+        if (!holdsBack && disk.freeBytes() >= settings.diskNearlyFull().on(disk)) {
             return Optional.empty();
         }
         return Optional.of(new Fault(
                 Kind.DISK,
                 node,
                 disk.name(),
-                "the %s disk of %s is nearly full: %s of %s are free"
-                        .formatted(disk.name(), node, Disks.size(disk.freeBytes()), Disks.size(disk.totalBytes())),
-                "free some space, or enlarge the disk"));
+                "the %s disk of %s is nearly full: %s of %s are free%s"
+                        .formatted(
+                                disk.name(),
+                                node,
+                                Disks.size(disk.freeBytes()),
+                                Disks.size(disk.totalBytes()),
+                                largest.map(found -> "; of its databases, %s %s (%s)"
+                                                .formatted(found.databaseId(), TAKES_MOST, Disks.size(found.bytes())))
+                                        .orElse("")),
+                largest.isPresent()
+                        ? "end that database's load, drop its temporary tables or unused slots, or enlarge the disk"
+                        : "free some space, or enlarge the disk"));
     }
 
     Fault ofFailedWrite(NodeReport.Disk disk, String why) {

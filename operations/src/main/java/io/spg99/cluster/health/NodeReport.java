@@ -146,8 +146,12 @@ public record NodeReport(
     }
 
     /** The Safekeepers' directory is on the data disk unless it has one of its own. */
+    String safekeeperDisk() {
+        return disks.stream().anyMatch(disk -> disk.name().equals("safekeepers")) ? "safekeepers" : "data";
+    }
+
     public boolean canWriteWal() {
-        String name = disks.stream().anyMatch(disk -> disk.name().equals("safekeepers")) ? "safekeepers" : "data";
+        String name = safekeeperDisk();
         return safekeepers.isEmpty()
                 || disks.stream().noneMatch(disk -> disk.name().equals(name) && !disk.isWritable());
     }

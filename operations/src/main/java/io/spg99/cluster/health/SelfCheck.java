@@ -2,6 +2,7 @@ package io.spg99.cluster.health;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.files.LastCopyFile;
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.time.ClusterClock;
@@ -85,6 +86,7 @@ public final class SelfCheck implements AutoCloseable {
 
     private final Subject node;
     private final Supplier<List<Fault>> noticed;
+    private final Supplier<Optional<DiskShares.Largest>> largest;
     private final NodeFaults judge;
     private final Fitness fitness;
     private final NodeGauges gauges;
@@ -101,6 +103,17 @@ public final class SelfCheck implements AutoCloseable {
 
     /** @param noticed returns the faults that other parts of the node have noticed, without blocking */
     public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters, Supplier<List<Fault>> noticed) {
+        this(node, settings, meters, noticed, Optional::empty);
+    }
+
+    /** @param largest returns the database that takes most of the disk of the node's servers, without blocking */
+    public SelfCheck(
+            Subject node,
+            HealthSettings settings,
+            MeterRegistry meters,
+            Supplier<List<Fault>> noticed,
+            Supplier<Optional<DiskShares.Largest>> largest) {
+        this.largest = largest;
         this.noticed = noticed;
         this.node = node;
         this.judge = new NodeFaults(node.name(), settings);
@@ -176,7 +189,7 @@ public final class SelfCheck implements AutoCloseable {
         storage.fault().map(judge::of).ifPresent(faults::add);
         disks.forEach(disk -> Optional.ofNullable(failedWrites.get(disk.name()))
                 .map(why -> judge.ofFailedWrite(disk, why))
-                .or(() -> judge.of(disk))
+                .or(() -> judge.of(disk, largest.get()))
                 .ifPresent(faults::add));
         long cacheGrowth = gauges.cacheGrowthBytes();
         disks.forEach(disk -> judge.ofCacheShares(disk, cacheGrowth).ifPresent(faults::add));

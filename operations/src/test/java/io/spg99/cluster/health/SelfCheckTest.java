@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.health.NodeReport.Disk;
 import io.spg99.cluster.health.NodeReport.Storage;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.rules.Limits;
@@ -65,6 +66,20 @@ class SelfCheckTest {
         Disk disk = disk(totalMib, freeMib);
         assertEquals(isFault, new NodeFaults("db1", DEFAULTS).of(disk).isPresent());
         assertEquals(isUnfit, isUnfit(disk));
+    }
+
+    @Test
+    void givenADiskThatIsNearlyFullOrHoldsWritesBack_thenItsFaultNamesTheDatabaseThatTakesMost() {
+        NodeFaults judge = new NodeFaults("db1", DEFAULTS);
+        Optional<DiskShares.Largest> large = Optional.of(new DiskShares.Largest("id-7", 2L << 30, false));
+        Optional<DiskShares.Largest> heldBack = Optional.of(new DiskShares.Largest("id-7", 2L << 30, true));
+        String named = "; of its databases, id-7 takes most of it (2.0 GiB)";
+
+        assertEquals(Optional.empty(), judge.of(disk(4_000, 500), large));
+        assertTrue(judge.of(disk(4_000, 500), heldBack).orElseThrow().message().endsWith(named));
+        assertTrue(judge.of(disk(4_000, 100), large).orElseThrow().message().endsWith(named));
+        Disk other = new Disk("safekeepers", 100L << 30, 0, true, false);
+        assertTrue(judge.of(other, heldBack).orElseThrow().message().endsWith("are free"));
     }
 
     @Test

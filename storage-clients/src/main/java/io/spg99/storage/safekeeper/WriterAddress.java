@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param host, port      TLS with client certificates
  * @param socketDirectory of its Unix socket, for who runs on the same machine as the same user; empty in what older versions
  *                        wrote
+ * @param system          whether it is the system database's writer, whose WAL a Safekeeper refuses last
  */
 public record WriterAddress(
         String host,
@@ -26,8 +27,15 @@ public record WriterAddress(
         @JsonProperty("securedSocketDirectory")
         @JsonAlias("socketDirectory")
         @Nullable
-        String socketDirectory)
+        String socketDirectory,
+
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean system)
         implements StorageMessage {
+
+    /** The address of a tenant's writer. */
+    public WriterAddress(String host, int port, @Nullable String socketDirectory) {
+        this(host, port, socketDirectory, false);
+    }
 
     /** One without a Unix socket. */
     public WriterAddress(String host, int port) {

@@ -858,7 +858,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 view.generation(),
                 view.flushed(),
                 following,
-                following && open.isFull(world.maxWal()),
+                following && receiver != null && receiver.isFull(),
                 world.source().get(),
                 !following || !open.isDiskTight(),
                 receiver != null && receiver.isStalled(),

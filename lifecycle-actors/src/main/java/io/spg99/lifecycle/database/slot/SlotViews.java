@@ -11,9 +11,6 @@ import java.util.Optional;
 /** Turns the agent's reports into what users see. */
 public final class SlotViews {
 
-    /** The part of its limit from which a slot has a warning. The alert Spg99SlotAtRisk has the same value. */
-    private static final double AT_RISK = 0.5;
-
     private SlotViews() {}
 
     /** Returns the last reported slots. None is active without a writer, whatever a lost writer last reported. */
@@ -32,7 +29,7 @@ public final class SlotViews {
     }
 
     static Optional<String> warning(SlotReport.Slot slot) {
-        return slot.usage().ratio() < AT_RISK
+        return !SlotReport.Usage.isAtRisk(slot.usage())
                 ? Optional.empty()
                 : Optional.of("The slot %s %s. It is dropped at the limit."
                         .formatted(slot.name(), slot.usage().description()));

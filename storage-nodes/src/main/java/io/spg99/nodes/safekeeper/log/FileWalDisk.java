@@ -306,12 +306,22 @@ public final class FileWalDisk implements WalDisk {
 
     @Override
     public FreeSpace.Level freeSpace() {
-        return spares.freeSpace();
+        return spares.space().level();
+    }
+
+    @Override
+    public long mostWalWhenLow() {
+        return spares.space().mostWalWhenLow();
+    }
+
+    @Override
+    public boolean hasRoomForSystem() {
+        return spares.space().hasRoomForSystem();
     }
 
     @Override
     public boolean isTight() {
-        return spares.isDiskTight();
+        return spares.space().isTight();
     }
 
     private Path path(Segment segment) {

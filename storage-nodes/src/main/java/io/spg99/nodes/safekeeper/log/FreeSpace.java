@@ -13,18 +13,17 @@ public final class FreeSpace {
 
     public enum Level {
         ENOUGH,
-        /** Only the timelines of which a snapshot could remove no WAL take more. */
+        /** The timelines that hold most take no more, if a snapshot could remove some of their WAL. */
         LOW,
-        /** No timeline takes WAL. The rest is kept for control files. */
+        /** No tenant's timeline takes WAL. The rest is kept for the system database and for control files. */
         NONE;
 
         /** A file system that reports no size is not limited. */
         static Level of(long freeBytes, long totalBytes) {
-            long low = Math.min(LOW_BYTES, totalBytes / 4);
-            if (freeBytes < low / 4) {
+            if (freeBytes < lastBytes(totalBytes)) {
                 return NONE;
             }
-            return freeBytes < low ? LOW : ENOUGH;
+            return freeBytes < lowBytes(totalBytes) ? LOW : ENOUGH;
         }
     }
 
@@ -55,6 +54,33 @@ public final class FreeSpace {
     Level level() {
         Measured known = fresh();
         return Level.of(known.freeBytes(), known.totalBytes());
+    }
+
+    private static long lowBytes(long totalBytes) {
+        return Math.min(LOW_BYTES, totalBytes / 4);
+    }
+
+    private static long lastBytes(long totalBytes) {
+        return lowBytes(totalBytes) / 4;
+    }
+
+    long mostWalWhenLow() {
+        Measured known = fresh();
+        return mostWalWhenLow(known.freeBytes(), known.totalBytes());
+    }
+
+    /** The limit falls with the free space, so the timelines stop in the order of their sizes. */
+    static long mostWalWhenLow(long freeBytes, long totalBytes) {
+        return Math.max(0, freeBytes - lastBytes(totalBytes)) / 2;
+    }
+
+    boolean hasRoomForSystem() {
+        Measured known = fresh();
+        return hasRoomForSystem(known.freeBytes(), known.totalBytes());
+    }
+
+    static boolean hasRoomForSystem(long freeBytes, long totalBytes) {
+        return freeBytes >= lastBytes(totalBytes) / 2;
     }
 
     /** Returns whether writers must make frequent checkpoints, which begins long before {@link Level#LOW}. */

@@ -90,12 +90,8 @@ public final class SpareSegments implements Closeable {
     }
 
     /** The spares are on the same disk as the timelines. */
-    FreeSpace.Level freeSpace() {
-        return space.level();
-    }
-
-    boolean isDiskTight() {
-        return space.isTight();
+    FreeSpace space() {
+        return space;
     }
 
     private static boolean rename(Path spare, Path target) {
@@ -128,7 +124,7 @@ public final class SpareSegments implements Closeable {
     private void make(int size) {
         try {
             for (int missing = KEPT - list(size).size();
-                    missing > 0 && freeSpace() == FreeSpace.Level.ENOUGH;
+                    missing > 0 && space.level() == FreeSpace.Level.ENOUGH;
                     missing--) {
                 makeOne(size);
             }

@@ -280,9 +280,14 @@ public final class TimelineLog implements Closeable {
     public boolean isFull(long most) {
         return switch (disk.freeSpace()) {
             case ENOUGH -> room.isFull(most);
-            case LOW -> room.isFull(0);
+            case LOW -> room.isFull(Math.min(most, disk.mostWalWhenLow()));
             case NONE -> true;
         };
+    }
+
+    /** Like {@link #isFull}, for the system database. It stops last, because every wake needs its commits. */
+    public boolean isFullForSystem(long most) {
+        return room.isFull(most) || !disk.hasRoomForSystem();
     }
 
     /** Returns whether the writer must make frequent checkpoints, so that the log can stop before its disk is full. */

@@ -44,6 +44,16 @@ public interface WalDisk extends Closeable {
         return FreeSpace.Level.ENOUGH;
     }
 
+    /** Returns the bytes at which a timeline stops while the free space is low. Any thread may call it. */
+    default long mostWalWhenLow() {
+        return 0;
+    }
+
+    /** Returns whether the system database's WAL can still be taken. Any thread may call it. */
+    default boolean hasRoomForSystem() {
+        return freeSpace() != FreeSpace.Level.NONE;
+    }
+
     /** Returns whether a long gap between two checkpoints could fill the disk. Any thread may call it. */
     default boolean isTight() {
         return freeSpace() != FreeSpace.Level.ENOUGH;

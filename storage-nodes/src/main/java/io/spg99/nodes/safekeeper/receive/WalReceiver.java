@@ -187,6 +187,11 @@ public final class WalReceiver {
         return received;
     }
 
+    /** Returns true if the log takes no WAL from this writer at present. */
+    public boolean isFull() {
+        return writer.system() ? log.isFullForSystem(maxWal) : log.isFull(maxWal);
+    }
+
     private void beginWork() {
         workingSince = OptionalLong.of(threads.nanoTime());
     }
@@ -367,7 +372,7 @@ public final class WalReceiver {
      * Safekeeper is also full. Positions are still sent, or the writer would take the silence for a lost connection.
      */
     private void awaitRoom(ReplicationConnection connection) throws IOException, InterruptedException {
-        if (isStopped() || !log.isFull(maxWal)) {
+        if (isStopped() || !isFull()) {
             return;
         }
         if (log.isDiskFull()) {
@@ -384,7 +389,7 @@ public final class WalReceiver {
                     maxWal);
         }
         listener.progress(this);
-        while (log.isFull(maxWal)) {
+        while (isFull()) {
             if (stopped.await(ROOM_INTERVAL.toMillis())) {
                 return;
             }

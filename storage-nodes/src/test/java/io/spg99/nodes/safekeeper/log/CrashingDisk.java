@@ -39,6 +39,8 @@ final class CrashingDisk implements WalDisk {
     private boolean full;
 
     FreeSpace.Level space = FreeSpace.Level.ENOUGH;
+    long mostWalWhenLow;
+    boolean roomForSystem = true;
 
     CrashingDisk(Random random) {
         this.random = random;
@@ -179,5 +181,15 @@ final class CrashingDisk implements WalDisk {
     @Override
     public FreeSpace.Level freeSpace() {
         return space;
+    }
+
+    @Override
+    public long mostWalWhenLow() {
+        return mostWalWhenLow;
+    }
+
+    @Override
+    public boolean hasRoomForSystem() {
+        return roomForSystem;
     }
 }

@@ -20,4 +20,15 @@ class FreeSpaceTest {
         assertFalse(FreeSpace.isTight(3 * GIB, 100 * GIB));
         assertFalse(FreeSpace.isTight(0, 0), "a file system that reports no size");
     }
+
+    @Test
+    void givenADiskThatFillsUp_thenSmallerTimelinesStopLater_andTheSystemDatabaseAfterAllOthers() {
+        long mib = 1 << 20;
+        assertEquals(96 * mib, FreeSpace.mostWalWhenLow(256 * mib, 100 * GIB));
+        assertEquals(8 * mib, FreeSpace.mostWalWhenLow(80 * mib, 100 * GIB));
+
+        assertEquals(FreeSpace.Level.NONE, FreeSpace.Level.of(40 * mib, 100 * GIB));
+        assertTrue(FreeSpace.hasRoomForSystem(40 * mib, 100 * GIB));
+        assertFalse(FreeSpace.hasRoomForSystem(30 * mib, 100 * GIB), "control files keep their room");
+    }
 }

@@ -151,6 +151,27 @@ class TimelineLogTest {
     }
 
     @Test
+    void givenLittleFreeSpace_thenALogThatHoldsLittleGoesOn_andTheSystemDatabaseStopsLast() throws Exception {
+        FakeWal wal = first();
+        fill(wal, 3);
+        wal.record(new byte[90], CHECKPOINT);
+        wal.record(new byte[90], CHECKPOINT);
+        TimelineLog log = following(disk, wal);
+        disk.space = FreeSpace.Level.LOW;
+        disk.mostWalWhenLow = 10 * MOST;
+        assertFalse(log.isFull(100 * MOST));
+        assertTrue(log.isFull(MOST), "its own limit still holds");
+
+        disk.mostWalWhenLow = MOST;
+        assertTrue(log.isFull(100 * MOST));
+
+        disk.space = FreeSpace.Level.NONE;
+        assertFalse(log.isFullForSystem(100 * MOST));
+        disk.roomForSystem = false;
+        assertTrue(log.isFullForSystem(100 * MOST));
+    }
+
+    @Test
     void givenAFullLog_whenTheNextGenerationBegins_thenThatMayStart() throws Exception {
         FakeWal wal = first();
         fill(wal, 2);

@@ -30,6 +30,9 @@
 #define WAL_COPIES 4
 #define LITTLE_WAL_BYTES (16 << 20)
 
+/* A transaction that has stopped writing WAL is not held back, so that it can end. */
+#define CHECKED_WAL_BYTES (64 * 1024)
+
 #define NAP_US 10000
 
 /* Of this process's transaction. */
@@ -200,6 +203,11 @@ note_wal_on_disk(uint64_t end)
 void
 check_disk_for_wal(void)
 {
+    static uint64_t checked_wal_bytes;
+
+    if (pgWalUsage.wal_bytes - checked_wal_bytes < CHECKED_WAL_BYTES)
+        return;
+    checked_wal_bytes = pgWalUsage.wal_bytes;
     if (due == NO_WAIT && is_large_transaction() && is_limited_in_rate() && IsTransactionState() && is_writing() &&
         is_short(is_freeing()))
         wait_later(is_freeing());

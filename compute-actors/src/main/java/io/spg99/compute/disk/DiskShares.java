@@ -72,6 +72,14 @@ public final class DiskShares implements AutoCloseable {
                 pgdata, new DiskFile.Rule(floor, credit, Floors.reserve(total), DiskShare.SHORT_PATIENCE, 0, 0), user);
     }
 
+    /**
+     * Returns the free bytes that caches leave on a disk of this size, even within their shares. It is less than the
+     * reserve, so that the writes of one database cannot displace the caches of the others.
+     */
+    public static long leftByCaches(long totalBytes) {
+        return Floors.reserve(totalBytes) / 4 * 3;
+    }
+
     /** Must be called at most once. */
     public void start() {
         Thread.ofPlatform().name("disk-shares").daemon().start(this::run);

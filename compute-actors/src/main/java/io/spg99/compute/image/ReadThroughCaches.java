@@ -3,6 +3,7 @@ package io.spg99.compute.image;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.spg99.compute.disk.DiskShares;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.pages.PageSource;
@@ -210,7 +211,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     public void shareDisk(Config root, Path directory, LongUnaryOperator nearlyFull) {
         softLimits = SoftLimits.from(root);
         this.directory = directory;
-        disk.start(directory, nearlyFull);
+        disk.start(directory, nearlyFull, DiskShares::leftByCaches);
     }
 
     void allowBorrowing(Path pgdata, String profile) {

@@ -334,7 +334,7 @@ class WriteLimitsTest {
 
         run(
                 session,
-                "SELECT count(*) FROM (SELECT repeat('x', 1000) || n FROM generate_series(1, 100000) n ORDER BY n DESC OFFSET 0) s");
+                "SELECT count(x) FROM (SELECT repeat('x', 1000) || n AS x FROM generate_series(1, 100000) n ORDER BY n DESC OFFSET 0) s");
 
         setWords(counters, 4, 0);
         assertTrue(bytesOnDisk(io) - before > 25 * MB, "bytes=" + (bytesOnDisk(io) - before));

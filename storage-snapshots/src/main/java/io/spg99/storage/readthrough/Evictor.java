@@ -81,7 +81,7 @@ final class Evictor {
     private final BooleanSupplier closed;
     private final RecentReadAhead readAhead;
 
-    /** It is never below the share. */
+    /** It is below the share only while the disk is nearly full. */
     private volatile long limitBlocks;
 
     /** True from a limit that the cache exceeds until the eviction for it begins. */
@@ -175,9 +175,13 @@ final class Evictor {
         return evictedNearShare.get();
     }
 
-    /** Lets the cache exceed its share by so many blocks, and starts to give back what it has beyond. Does not block. */
-    void lend(long blocks) {
-        limitBlocks = shareBlocks + blocks;
+    /**
+     * Lets the cache exceed its share by so many blocks, and starts to give back what it has beyond. Does not block.
+     *
+     * @param most the blocks for which the disk has room; the cache keeps enough for its running reads in any case
+     */
+    void lend(long blocks, long most) {
+        limitBlocks = Math.min(shareBlocks + blocks, Math.max(most, readAhead.limit() + 2 * stepBlocks));
         if (!withoutHoles && surplus(statistics.estimatedFigures()) > 0) {
             mustGiveBack.set(true);
         }
@@ -267,7 +271,7 @@ final class Evictor {
 
     void countEvicted(int blocks) {
         statistics.countEvicted(blocks);
-        if (limitBlocks - shareBlocks < shareBlocks) {
+        if (limitBlocks >= shareBlocks && limitBlocks - shareBlocks < shareBlocks) {
             evictedNearShare.addAndGet(blocks);
         }
     }

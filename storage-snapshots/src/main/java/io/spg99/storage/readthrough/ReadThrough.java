@@ -404,9 +404,9 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /** See {@link Evictor#lend}. A cache with a hard limit takes no loan, but evicts what writes have added. */
-    void lend(long blocks) {
-        if (borrows) {
-            evictor.lend(blocks);
+    void lend(long blocks, long most) {
+        if (borrows || Math.min(most, evictor.limitBlocks()) < evictor.shareBlocks()) {
+            evictor.lend(borrows ? blocks : 0, most);
         } else {
             evictor.evictIfDue();
         }

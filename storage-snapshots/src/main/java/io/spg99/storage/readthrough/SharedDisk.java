@@ -31,6 +31,12 @@ public final class SharedDisk implements AutoCloseable {
     /** A Safekeeper limits WAL below 256 MiB or a quarter of the disk. */
     private static final long SMALL_DISK_RESERVE = 512L << 20;
 
+    /** More blocks than any disk has. */
+    private static final long ANY_ROOM = 1L << 50;
+
+    /** A cache that fills at full speed can take about this many blocks (1 GiB) in a quiet interval. */
+    private static final long NEAR_BLOCKS = 1L << 17;
+
     private static final Duration BUSY_INTERVAL = Duration.ofMillis(100);
 
     /** This interval applies while all caches are far below their shares. */
@@ -72,20 +78,29 @@ public final class SharedDisk implements AutoCloseable {
      * @param nearlyFull returns for the size of a disk the free space at which health warns, both in bytes
      */
     public void start(Path directory, LongUnaryOperator nearlyFull) {
-        Thread.ofPlatform().name("shared-disk").daemon().start(() -> run(directory.toFile(), nearlyFull));
+        start(directory, nearlyFull, total -> 0);
     }
 
-    private void run(File disk, LongUnaryOperator nearlyFull) {
+    /**
+     * Like the other method, for caches that also give up a part of their shares rather than fill the disk.
+     *
+     * @param leastFree returns for the size of a disk the free space at which they do so, both in bytes
+     */
+    public void start(Path directory, LongUnaryOperator nearlyFull, LongUnaryOperator leastFree) {
+        Thread.ofPlatform().name("shared-disk").daemon().start(() -> run(directory.toFile(), nearlyFull, leastFree));
+    }
+
+    private void run(File disk, LongUnaryOperator nearlyFull, LongUnaryOperator leastFree) {
         try {
             Duration pause = Duration.ZERO;
             while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 pause = QUIET_INTERVAL;
                 try {
                     long total = disk.getTotalSpace();
-                    long spare = total == 0
-                            ? -UNKNOWN_SHORTAGE
-                            : disk.getUsableSpace() - reserve(total, nearlyFull.applyAsLong(total));
-                    if (lend(spare / RelationFile.BLOCK)) {
+                    long free = disk.getUsableSpace();
+                    long spare = total == 0 ? -UNKNOWN_SHORTAGE : free - reserve(total, nearlyFull.applyAsLong(total));
+                    long room = total == 0 ? ANY_ROOM : (free - leastFree.applyAsLong(total)) / RelationFile.BLOCK;
+                    if (lend(spare / RelationFile.BLOCK, room)) {
                         pause = BUSY_INTERVAL;
                     }
                 } catch (RuntimeException e) {
@@ -109,11 +124,32 @@ public final class SharedDisk implements AutoCloseable {
      * @param spare the free blocks beyond the reserve; negative if less than the reserve is free
      */
     boolean lend(long spare) {
+        return lend(spare, ANY_ROOM);
+    }
+
+    /** @param room the blocks that the caches may still take, even within their shares */
+    boolean lend(long spare, long room) {
         List<ReadThrough> all = caches.get();
         List<Claim> claims = all.stream().map(ReadThrough::claim).toList();
         long loan = loan(claims, spare);
-        all.forEach(cache -> cache.lend(loan));
-        return claims.stream().anyMatch(claim -> claim.borrows && claim.resident > claim.share / 2);
+        long most = most(claims, room);
+        all.forEach(cache -> cache.lend(loan, most));
+        return claims.stream()
+                .anyMatch(claim -> (claim.borrows && claim.resident > claim.share / 2)
+                        || (room < NEAR_BLOCKS && claim.unusedShare() > Math.max(0, room)));
+    }
+
+    /** Returns how many blocks any one cache may have, whatever its share is. The largest gives back first. */
+    static long most(List<Claim> claims, long room) {
+        long largest = claims.stream().mapToLong(Claim::resident).max().orElse(0);
+        return room >= 0
+                ? largest + room
+                : highestThatReturns(
+                        -room,
+                        largest,
+                        most -> claims.stream()
+                                .mapToLong(claim -> Math.max(0, claim.resident - Math.max(most, claim.kept)))
+                                .sum());
     }
 
     /** Returns how many blocks each cache may have beyond its share, so that all can still fill their shares. */
@@ -123,12 +159,21 @@ public final class SharedDisk implements AutoCloseable {
         if (room >= 0) {
             return largest + room;
         }
-        // This is a binary search for the largest loan at which the caches give back enough.
+        return highestThatReturns(
+                -room,
+                largest,
+                loan -> claims.stream()
+                        .mapToLong(claim -> claim.returnedAt(loan))
+                        .sum());
+    }
+
+    /** This is a binary search for the highest limit at which the caches give back enough. */
+    private static long highestThatReturns(long wanted, long largest, LongUnaryOperator returnedAt) {
         long low = 0;
         long high = largest;
         while (low < high) {
             long middle = (low + high + 1) / 2;
-            if (claims.stream().mapToLong(claim -> claim.returnedAt(middle)).sum() >= -room) {
+            if (returnedAt.applyAsLong(middle) >= wanted) {
                 low = middle;
             } else {
                 high = middle - 1;

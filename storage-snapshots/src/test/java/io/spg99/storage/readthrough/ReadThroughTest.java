@@ -1052,6 +1052,24 @@ class ReadThroughTest {
     }
 
     @Test
+    void givenADiskThatIsNearlyFull_thenEvenAHardLimitFallsBelowTheShareUntilThereIsRoom() throws Exception {
+        try (SharedDisk disk = withSmallShare();
+                FileCalls process = process()) {
+            disk.lend(-1000, -1000);
+            assertEquals(10L * BLOCK, agent.limit());
+            String fd = process.call("open base/5/16384");
+            assertEquals(content(0, 14), process.call("read " + fd + " 0 " + 14 * BLOCK));
+            await().atMost(HANG).until(() -> {
+                disk.lend(-1000, -1000);
+                return agent.figures().residentBlocks() <= 10;
+            });
+
+            disk.lend(1000);
+            assertEquals(16L * BLOCK, agent.limit());
+        }
+    }
+
+    @Test
     void givenOnlyWrites_whenTheyExceedAHardLimit_thenTheCacheAsksForANewerSourceAndShrinksOnceThatAnswers()
             throws Exception {
         Lsn first = new Lsn(100);

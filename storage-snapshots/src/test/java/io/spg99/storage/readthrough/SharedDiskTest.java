@@ -40,6 +40,15 @@ class SharedDiskTest {
     }
 
     @Test
+    void givenSharesThatDoNotFit_thenTheLargestCacheStopsGrowingAndGivesBackFirst() {
+        List<Claim> claims = List.of(large(90, 10), large(40, 10));
+        assertEquals(95, SharedDisk.most(claims, 5));
+        assertEquals(60, SharedDisk.most(claims, -30));
+        assertEquals(30, SharedDisk.most(claims, -70));
+        assertEquals(20, SharedDisk.most(List.of(large(90, 90), large(40, 10)), -20), "changed blocks stay");
+    }
+
+    @Test
     void theReserveSuitsSmallAndLargeDisksAndTheThresholdOfHealth() {
         assertEquals(200L << 20, SharedDisk.reserve(400L << 20, 32L << 20));
         assertEquals(5L << 30, SharedDisk.reserve(20L << 30, 1L << 30));

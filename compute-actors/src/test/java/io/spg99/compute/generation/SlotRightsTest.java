@@ -6,8 +6,10 @@ import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -107,6 +110,35 @@ class SlotRightsTest {
             }
             assertEquals("f", ask(owner, "SELECT bool_or(pg_terminate_backend(active_pid)) FROM pg_replication_slots"));
         }
+    }
+
+    @Test
+    void givenASlotThatPassesItsLimitAtOnce_thenItHasAWarningBeforeItIsDropped() throws Exception {
+        try (Connection owner = database.connect(writer)) {
+            run(owner, "SELECT pg_create_logical_replication_slot('forgotten', 'pgoutput')");
+            run(owner, "CREATE TABLE t ()");
+            run(
+                    owner,
+                    "DO $$BEGIN FOR n IN 1..600 LOOP BEGIN INSERT INTO t DEFAULT VALUES; EXCEPTION WHEN OTHERS THEN END; END LOOP; END$$");
+            // Each new slot makes the agent look at all of them.
+            run(owner, "SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
+            run(owner, "SELECT pg_create_logical_replication_slot('third', 'pgoutput')");
+        }
+
+        List<GenerationEvent> events = generation.owner.fishForMessage(
+                HANG,
+                event -> !(event instanceof GenerationEvent.Slots slots)
+                        ? FishingOutcomes.continueAndIgnore()
+                        : slots.report().dropped().containsKey("forgotten")
+                                ? FishingOutcomes.complete()
+                                : FishingOutcomes.continueAndCollect());
+
+        SlotReport.Slot before = ((GenerationEvent.Slots) events.get(events.size() - 2))
+                .report()
+                .slots()
+                .getFirst();
+        assertEquals("forgotten", before.name());
+        assertTrue(SlotReport.Usage.isAtRisk(before.usage()), before::toString);
     }
 
     /** The agent's ANALYZE has the identities of autovacuum: the superuser's login, and the owner as current user. */

@@ -112,6 +112,7 @@ final class ServerMonitor {
             sampleOften();
         }
         progress = progress.after(context.now(), end, cost);
+        node.diskShare(spec).ifPresent(share -> share.onSnapshot(progress.snapshot()));
     }
 
     /** A handoff needs a moment without running transactions, and a session that waits after its commit is one. */
@@ -176,7 +177,7 @@ final class ServerMonitor {
             checkpointed |= startCheckpoint() && cacheIsFull;
         }
         checkpointSamples = context.steps().isRunning(Step.CHECKPOINT) && !hasCheckpointed ? checkpointSamples + 1 : 0;
-        boolean wantsSnapshot = needsSnapshotForDisk(pace.lag())
+        boolean wantsSnapshot = needsSnapshotForDisk()
                 || pace.needsSnapshot(plan())
                 || (cacheIsFull && checkpointed && !context.steps().isRunning(Step.CHECKPOINT));
         usage.ifPresent(now -> {
@@ -221,14 +222,11 @@ final class ServerMonitor {
     }
 
     /** A server that waits for room writes too little WAL for the checkpoint and the snapshot that would free some. */
-    private boolean needsSnapshotForDisk(ReplayLag lag) {
-        Optional<DiskShare> disk = node.diskShare(spec);
-        boolean isKnown = !progress.snapshot().equals(Lsn.ZERO);
-        disk.ifPresent(share -> share.setLag(isKnown ? lag.beforeCheckpoint() + lag.afterCheckpoint() : 0));
+    private boolean needsSnapshotForDisk() {
         if (lacksDisk() && !context.now().isBefore(nextCheckpointForDisk) && startCheckpoint()) {
             nextCheckpointForDisk = context.now().plus(CHECKPOINTS_FOR_DISK);
         }
-        return disk.filter(DiskShare::needsSnapshot).isPresent();
+        return node.diskShare(spec).filter(DiskShare::needsSnapshot).isPresent();
     }
 
     /** The Safekeepers need many checkpoints while snapshots fail, to stay near their limit. So a plan soon expires. */

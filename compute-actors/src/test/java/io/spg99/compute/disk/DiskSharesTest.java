@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -108,14 +109,20 @@ class DiskSharesTest {
     @Test
     void givenWalThatIsInNoSnapshot_thenItsWriterLeavesRoomForTheReplayAndWaitsLonger() throws IOException {
         add("loader", "demo", 8 * GIB);
-        share("loader").setLag(300 * MIB);
+        report("loader", 8, GIB);
+        report("loader", 9, 2 * GIB);
         divide(GIB);
-        assertEquals(GIB + 300 * MIB, floor("loader"));
+        assertEquals(0, word("loader", 5), "no storage shares the disk");
+
+        shares.shareWithStorage();
+        divide(GIB);
+        assertEquals(4 * GIB, word("loader", 5));
+        assertEquals(9, shares.largest().orElseThrow().bytes() / GIB);
         assertEquals(DiskShare.LONG_PATIENCE.toNanos(), word("loader", 3));
 
-        share("loader").setLag(0);
+        share("loader").onSnapshot(new Lsn(2 * GIB));
         divide(GIB);
-        assertEquals(GIB, floor("loader"));
+        assertEquals(2 * GIB, word("loader", 4));
         assertEquals(DiskShare.SHORT_PATIENCE.toNanos(), word("loader", 3));
     }
 
@@ -136,10 +143,9 @@ class DiskSharesTest {
 
     @Test
     void givenAStatementThatLacksRoom_thenItsServerIsHeldBack() throws IOException {
-        Path file = add("large", "loud", 8 * GIB).resolve(DiskFile.NAME);
+        add("large", "loud", 8 * GIB);
         add("ledger", "quiet", 0);
-        ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
-        Files.write(file, content.putLong(5 * Long.BYTES, System.nanoTime()).array());
+        report("large", 7, System.nanoTime());
 
         divide(GIB);
 
@@ -185,5 +191,11 @@ class DiskSharesTest {
         return ByteBuffer.wrap(Files.readAllBytes(run.resolve(database).resolve(DiskFile.NAME)))
                 .order(ByteOrder.nativeOrder())
                 .getLong(index * Long.BYTES);
+    }
+
+    private void report(String database, int index, long value) throws IOException {
+        Path file = run.resolve(database).resolve(DiskFile.NAME);
+        ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
+        Files.write(file, content.putLong(index * Long.BYTES, value).array());
     }
 }

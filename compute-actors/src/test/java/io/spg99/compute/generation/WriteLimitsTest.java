@@ -310,10 +310,25 @@ class WriteLimitsTest {
 
     @Test
     void givenALowFloor_thenItHoldsOnlyUntilTheCreditIsUsed() throws Exception {
-        setWords(diskFile(), 0, 1, word(diskFile(), 4) + 4 * MB, BEYOND_ANY_DISK, 0);
+        setWords(diskFile(), 0, 1, word(diskFile(), 6) + 4 * MB, BEYOND_ANY_DISK, 0);
 
         fill(1_000);
         assertFull("INSERT INTO t " + ROWS.formatted(40_000));
+    }
+
+    /** Only the message shows the floor exactly, because the free space of this machine changes. */
+    @Test
+    void givenWalThatIsInNoSnapshot_thenItRaisesTheFloorUntilTheSnapshot() throws Exception {
+        String insert = "INSERT INTO t " + ROWS.formatted(5_000);
+        long floorMb = Math.round(BEYOND_ANY_DISK / 1e6);
+        setWords(diskFile(), 4, 0, 2 * MB);
+        run(session, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 20 << 20))");
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+
+        assertTrue(assertFull(insert).toString().contains("leave " + (floorMb + 2) + " MB"));
+        setWords(diskFile(), 4, word(diskFile(), 9));
+        assertTrue(assertFull(insert).toString().contains("leave " + floorMb + " MB"));
+        setWords(diskFile(), 5, 0);
     }
 
     /** The kernel counts the dirty pages of a removed file as cancelled, so the other pages have reached the disk. */

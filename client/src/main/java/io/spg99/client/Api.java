@@ -235,6 +235,9 @@ final class Api {
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "*/*");
         connection.setRequestProperty("User-Agent", userAgent());
+        if (command.name().equals("each")) {
+            connection.setRequestProperty("Spg99-Wake", "background");
+        }
         // A control node that waits for its catalog cannot check API keys, but must list nodes and let them join.
         if (path.equals(KeyCommands.RECOVERY_PATH)
                 || (path.startsWith("/v2/nodes") && server.keyOrigin().equals(server.origin()))) {

@@ -114,6 +114,8 @@ final class EachLauncher {
         }
         Map<String, String> environment = variables(target, dsn);
         inherit(environment, logins);
+        // With this name, the wake of a rehearsal's branch comes after those of customers.
+        environment.putIfAbsent("PGAPPNAME", "spg99 each");
         if (rehearses) {
             environment.put(REHEARSAL_OF, original.toString());
         }

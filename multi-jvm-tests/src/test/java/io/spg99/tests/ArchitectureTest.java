@@ -66,7 +66,7 @@ class ArchitectureTest {
             new MavenModule(
                     "postgres-runtime",
                     "storage.postgres storage.wal storage.file storage.socket storage.thread storage.tls storage.machine"
-                            + " storage.confinement storage.message storage.time storage.share",
+                            + " storage.confinement storage.message storage.time storage.share storage.fair",
                     ""),
             new MavenModule(
                     "storage-clients",

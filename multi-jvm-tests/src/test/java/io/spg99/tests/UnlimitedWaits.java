@@ -107,7 +107,7 @@ final class UnlimitedWaits {
 
             It waits for other threads, whose requests to object storage and whose replays have limits.
             Parallel:Future.get IndexCache:CountDownLatch.await ArchiveWriter:Semaphore.acquire Transfers:Semaphore.acquire
-            NewestObjectsCheck:Semaphore.acquire SharedReplays:Semaphore.acquire SealProtocol:Blocking.await
+            FairPermits:CountDownLatch.await SealProtocol:Blocking.await
             SealReplay:Blocking.await Sealer:Blocking.await Basebackups:Blocking.await SealThreads:ExecutorService.close
 
             It binds or closes a port of this process.

@@ -176,7 +176,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void joinStartQueue() {
-        if (queuedSince.isEmpty() || admission.request(node.startQueue(), queuedSince.get())) {
+        if (queuedSince.isEmpty() || admission.requestStart(queuedSince.get())) {
             prepare();
         } else {
             timers.startTimerWithFixedDelay(Timer.REPORT_QUEUED, Timer.REPORT_QUEUED, Duration.ZERO, QUEUED_INTERVAL);
@@ -202,6 +202,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Checkpoint checkpoint -> monitor.onCheckpointWanted();
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
+            case GenerationCommand.CustomerWaits waits -> admission.raise();
             case GenerationCommand.Attend attend -> monitor.sampleOften();
             case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Probe probe -> probes.onRequest();
@@ -375,7 +376,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void prepare() {
         become(PREPARING, "admitted from the start queue");
         admission.limitHoldTime();
-        startup.provision();
+        startup.provision(admission.mayTakeSpare());
         if (startup.hasRecovery()) {
             recover();
         }
@@ -533,6 +534,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void onSampled(StepResult.Sampled sampled) {
         sampled.usage().ifPresent(memory::onSampled);
         monitor.onSampled(sampled);
+        if (monitor.isActive()) {
+            admission.noteUse();
+        }
     }
 
     /** The owner asks for statistics only when a client has used the server. */
@@ -693,7 +697,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void become(GenerationState next, String reason) {
         getContext().getLog().info("{} -> {}: {}", state, next, reason);
         state = next;
-        if (state == CONFIGURING || state == ENDING) {
+        if (state == CONFIGURING) {
+            admission.onAccepting();
+        } else if (state == ENDING) {
             admission.release();
         }
     }

@@ -105,7 +105,7 @@ public class ComputeNode implements AutoCloseable {
         this.blocking = blocking;
         this.clock = clock;
         this.settings = settings;
-        this.startQueue = new StartQueue(settings.startsAtOnce());
+        this.startQueue = new StartQueue(settings.startsAtOnce(), clock);
         this.ledger = new MemoryLedger(clock);
         requireReachable(user, binaries.home());
         requireReachable(user, runDirectory.root());
@@ -295,9 +295,9 @@ public class ComputeNode implements AutoCloseable {
         return settings;
     }
 
-    /** Whether generations wait for their turn to start. */
+    /** Whether customers' wakes or the replacements of lost writers wait for their turn to start. */
     public boolean hasWaitingStarts() {
-        return startQueue.hasWaiters();
+        return startQueue.hasUrgentWaiters();
     }
 
     /** Limits how many generations start at once. */

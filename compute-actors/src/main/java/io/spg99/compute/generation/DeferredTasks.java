@@ -62,7 +62,7 @@ final class DeferredTasks {
         if (node.startQueue().hasWaiters() && postponements < MAX_POSTPONEMENTS) {
             postponements++;
             context.timers().startSingleTimer(Timer.DEFERRED_TASKS, DELAY);
-        } else if (admission.request(node.deferredTasks(), launchedAt)) {
+        } else if (admission.requestDeferredTasks(launchedAt)) {
             run();
         }
     }

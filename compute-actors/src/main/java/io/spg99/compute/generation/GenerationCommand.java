@@ -100,6 +100,11 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
+    /** A customer waits for a start that may have begun as a background wake. It needs format 14. No answer. */
+    enum CustomerWaits implements GenerationCommand {
+        INSTANCE
+    }
+
     /** Sample the load often again: the server is in use, but its last {@link GenerationEvent.Load} is old. */
     enum Attend implements GenerationCommand {
         INSTANCE

@@ -23,7 +23,7 @@ import java.util.OptionalInt;
  * @param writer       of a candidate: the running generation whose WAL it follows until it is told to take over
  * @param failures     the database's failed starts since it was last ready; for a candidate, the failed candidates of
  *                     this writer
- * @param wantedSince  when its first client began to wait, if that is known; generations start in this order
+ * @param wantedSince  when its first client began to wait, if that is known; a tenant's generations start in this order
  * @param previous     no generation between this number and {@code generation} has written; a lower value than 1 means
  *                     that this is not known, as in a message from an earlier release
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
@@ -62,7 +62,7 @@ public record GenerationSpec(
     /** As {@code wantedSince}, this marks the replacement of a lost writer, and puts it first in every queue. */
     public static final Instant FIRST = Instant.EPOCH;
 
-    /** As {@code wantedSince}, this marks a wake for scheduled jobs. It queues from its arrival, like any future time. */
+    /** As {@code wantedSince}, this marks a background wake: one for scheduled jobs or for {@code spg99 each}. */
     public static final Instant FOR_JOBS = Instant.parse("9999-01-01T00:00:00Z");
 
     /** The ID of the platform's own database. */

@@ -55,7 +55,7 @@ public interface Relocation {
         return false;
     }
 
-    /** Returns true if the generation's node understands {@link GenerationCommand.Probe}. */
+    /** Returns true if the generation's node understands {@link GenerationCommand.Probe}, and the rest of format 14. */
     default boolean knowsProbes(String databaseId, int generation) {
         return false;
     }

@@ -123,6 +123,11 @@ final class ServerMonitor {
         }
     }
 
+    /** Whether the server has used CPU time or has had clients in the last seconds. */
+    boolean isActive() {
+        return sampleInterval.equals(PollInterval.ACTIVE);
+    }
+
     /** Returns to the short interval, even if the server was idle in the last samples. */
     void sampleOften() {
         if (context.isServing()) {

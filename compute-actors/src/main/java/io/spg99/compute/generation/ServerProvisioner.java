@@ -62,16 +62,23 @@ final class ServerProvisioner implements AutoCloseable {
     }
 
     /** Creates the directory, with the control file of the timeline's newest snapshot. Blocks. */
-    Directory provision(GenerationSpec spec, IoSupplier<Integer> freePort) throws IOException {
+    Directory provision(GenerationSpec spec, IoSupplier<Integer> freePort, boolean mayTakeSpare) throws IOException {
         long cacheLimit = spec.profile().cacheLimitBytes();
         return provision(
                 spec,
                 freePort,
+                mayTakeSpare,
                 () -> images.choose(spec.image(), spec.base(), spec.generation(), spec.previous(), cacheLimit));
     }
 
     /** Creates the directory, with the control file of the snapshot that {@code choose} returns. Blocks. */
     Directory provision(GenerationSpec spec, IoSupplier<Integer> freePort, Callable<StartFiles.Chosen> choose)
+            throws IOException {
+        return provision(spec, freePort, true, choose);
+    }
+
+    private Directory provision(
+            GenerationSpec spec, IoSupplier<Integer> freePort, boolean mayTakeSpare, Callable<StartFiles.Chosen> choose)
             throws IOException {
         PostgresBinaries programs = launcher.programs(spec.image());
         Prefetch<StartFiles.Chosen> choice = Prefetch.start(blocking, choose);
@@ -85,8 +92,7 @@ final class ServerProvisioner implements AutoCloseable {
         boolean fits = spec.profile().equals(spareProfile)
                 && !spec.logical()
                 && spec.libraries().isEmpty();
-        // Jobs leave it to the next client, who would notice the slower start.
-        Optional<PostgresProcess> server = held && fits && !spec.isForJobs() && run.spareHasSocketDirectory(spec)
+        Optional<PostgresProcess> server = held && fits && mayTakeSpare && run.spareHasSocketDirectory(spec)
                 ? spares.take(spec.image(), programs, pgdata)
                 : Optional.empty();
         if (server.isEmpty()) {

@@ -88,7 +88,7 @@ final class Startup {
         recovery = Optional.of(target);
     }
 
-    void provision() {
+    void provision(boolean mayTakeSpare) {
         Instant began = context.now();
         context.steps()
                 .start(
@@ -96,7 +96,7 @@ final class Startup {
                         () -> new StepResult.Provisioned(
                                 spec.standby()
                                         ? node.provisioner().provision(spec, node::freePort, follower::holdSnapshot)
-                                        : node.provisioner().provision(spec, node::freePort),
+                                        : node.provisioner().provision(spec, node::freePort, mayTakeSpare),
                                 Duration.between(began, node.clock().instant())));
     }
 

@@ -123,6 +123,7 @@ public class GenerationMessagesTest {
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
                 GenerationCommand.Look.INSTANCE,
                 GenerationCommand.Probe.INSTANCE,
+                GenerationCommand.CustomerWaits.INSTANCE,
                 GenerationCommand.Attend.INSTANCE,
                 new GenerationCommand.LastUsed(Optional.of(Instant.EPOCH)),
                 GenerationCommand.Measure.INSTANCE,

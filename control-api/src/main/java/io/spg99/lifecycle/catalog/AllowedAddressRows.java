@@ -31,11 +31,12 @@ public final class AllowedAddressRows {
     /** A database without a limit may be missing from the result. */
     public CompletionStage<Map<String, List<String>>> of(List<String> databaseIds) {
         String select = "SELECT database_id, ranges FROM catalog.allowed_addresses WHERE database_id = ANY (?)";
-        return sql.transaction(connection -> map(connection, select, row -> ranges(row, 2), databaseIds));
+        return sql.ofDatabases(databaseIds)
+                .transaction(connection -> map(connection, select, row -> ranges(row, 2), databaseIds));
     }
 
     public CompletionStage<Done> set(String databaseId, List<String> ranges) {
-        return logins.change(connection -> write(connection, databaseId, ranges));
+        return logins.change(sql.ofDatabase(databaseId), connection -> write(connection, databaseId, ranges));
     }
 
     static void write(Connection connection, String databaseId, List<String> ranges) throws SQLException {

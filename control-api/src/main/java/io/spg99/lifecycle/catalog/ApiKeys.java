@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -151,17 +152,18 @@ public final class ApiKeys {
 
     /** The key that a client has sent. Empty if there is none such, or none any longer. */
     public CompletionStage<Optional<ApiKey>> find(String apiKey) {
-        return valid("WHERE k.hash = ?", Secrets.hash(apiKey)).thenApply(ApiKeys::first);
+        return valid("WHERE k.hash = ?", Secrets.hash(apiKey), Integer.toString(apiKey.hashCode()))
+                .thenApply(ApiKeys::first);
     }
 
     /** The same of one that has proved itself before and is known by its id since. */
     public CompletionStage<Optional<ApiKey>> findValid(String id) {
-        return valid("WHERE k.id = ?", id).thenApply(ApiKeys::first);
+        return valid("WHERE k.id = ?", id, id).thenApply(ApiKeys::first);
     }
 
     /** Returns those of the ids whose keys are still valid. */
     public CompletionStage<Set<String>> stillValid(Set<String> ids) {
-        return valid("WHERE k.id = ANY (?)", ids)
+        return valid("WHERE k.id = ANY (?)", ids, "")
                 .thenApply(keys -> keys.stream().map(ApiKey::id).collect(Collectors.toSet()));
     }
 
@@ -169,10 +171,14 @@ public final class ApiKeys {
         return keys.stream().findFirst();
     }
 
-    /** The keys of a tenant end when its deletion begins. The order of ids keeps two nodes from deadlocking. */
-    private CompletionStage<List<ApiKey>> valid(String condition, Object value) {
+    /**
+     * The keys of a tenant end when its deletion begins. The order of ids keeps two nodes from deadlocking.
+     *
+     * @param name tells the keys apart in the catalog's queue, where they take turns before their tenants are known
+     */
+    private CompletionStage<List<ApiKey>> valid(String condition, Object value, String name) {
         String select = SELECT + condition + " AND t.deleting IS NOT TRUE ORDER BY k.id";
-        return sql.transaction(connection -> {
+        return sql.of(new Requester("unchecked keys", name)).transaction(connection -> {
             Instant now = clock.instant();
             List<ApiKey> found = query(connection, select, ApiKeys::key, value).stream()
                     .filter(key ->
@@ -203,7 +209,7 @@ public final class ApiKeys {
         String filter = "WHERE (? OR k.scope <> 'global')";
         String select = SELECT + filter + " ORDER BY k.created_at, k.id";
         String count = "SELECT count(*) FROM catalog.api_key k " + filter;
-        return sql.page(select, count, ApiKeys::key, limit, offset, reader.scope() == Scope.GLOBAL);
+        return sql.ofKey(reader).page(select, count, ApiKeys::key, limit, offset, reader.scope() == Scope.GLOBAL);
     }
 
     private static ApiKey key(ResultSet row) throws SQLException {

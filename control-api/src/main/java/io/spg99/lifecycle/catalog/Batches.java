@@ -68,16 +68,18 @@ final class Batches<T> {
             return;
         }
         List<T> values = batch.stream().map(Item::value).toList();
-        sql.change(connection -> writer.write(connection, values)).whenComplete((done, failure) -> {
-            if (failure == null) {
-                batch.forEach(item -> item.written().complete(done));
-            } else if (batch.size() > 1 && isSpoilt(failure)) {
-                oneByOne(batch);
-            } else {
-                batch.forEach(item -> item.written().completeExceptionally(failure));
-            }
-            write();
-        });
+        sql.ofTenant("batches")
+                .change(connection -> writer.write(connection, values))
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        batch.forEach(item -> item.written().complete(done));
+                    } else if (batch.size() > 1 && isSpoilt(failure)) {
+                        oneByOne(batch);
+                    } else {
+                        batch.forEach(item -> item.written().completeExceptionally(failure));
+                    }
+                    write();
+                });
     }
 
     private synchronized List<Item<T>> next() {

@@ -43,17 +43,19 @@ public final class BranchPasswords {
 
     /** Returns empty if the database is not a branch, or is gone. */
     public CompletionStage<Optional<Credentials>> find(DatabaseSpec database) {
-        return sql.first(
-                "SELECT sealed_password FROM catalog.branch_password WHERE database_id = ?",
-                row -> new Credentials(
-                        database.roleName(), masterKey.open(row.getBytes(1), place(database.databaseId()))),
-                database.databaseId());
+        return sql.ofTenant(database.tenantId())
+                .first(
+                        "SELECT sealed_password FROM catalog.branch_password WHERE database_id = ?",
+                        row -> new Credentials(
+                                database.roleName(), masterKey.open(row.getBytes(1), place(database.databaseId()))),
+                        database.databaseId());
     }
 
     /** Replaces the password for new logins. Returns empty if the database is not a branch, or is gone. */
     public CompletionStage<Optional<Credentials>> rotate(DatabaseSpec database) {
         String command = "UPDATE catalog.branch_password SET sealed_password = ?, verifier = ? WHERE database_id = ?";
-        return logins.transaction(connection -> write(connection, database, command));
+        return logins.transaction(
+                sql.ofTenant(database.tenantId()), connection -> write(connection, database, command));
     }
 
     /** Makes a password and stores it with {@code command}. Returns empty if that has changed no row. */

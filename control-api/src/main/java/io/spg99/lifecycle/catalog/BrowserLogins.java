@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.update;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.storage.fair.Requester;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,7 +89,8 @@ public final class BrowserLogins {
             return completedStage(Set.of());
         }
         List<String> ids = sessions.stream().map(Session::id).toList();
-        return sql.query("SELECT id FROM catalog.ended_session WHERE id = ANY (?)", TEXT, ids)
+        return sql.of(new Requester("unchecked sessions", ids.toString()))
+                .query("SELECT id FROM catalog.ended_session WHERE id = ANY (?)", TEXT, ids)
                 .thenApply(ended -> sessions.stream()
                         .filter(session -> isUnexpired(session) && !ended.contains(session.id()))
                         .collect(Collectors.toSet()));
@@ -99,7 +101,7 @@ public final class BrowserLogins {
         String word = secrets.id() + secrets.id();
         Instant now = clock.instant();
         String insert = "INSERT INTO catalog.login_link (hash, key_id, expires_at) VALUES (?, ?, ?)";
-        return sql.transaction(connection -> {
+        return sql.ofKey(key).transaction(connection -> {
             update(connection, "DELETE FROM catalog.login_link WHERE expires_at < ?", now);
             update(connection, insert, Secrets.hash(word), key.id(), now.plus(LINK));
             return word;

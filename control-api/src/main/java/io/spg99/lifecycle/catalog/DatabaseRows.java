@@ -144,7 +144,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** @param further writes further rows of the new database, in the same transaction */
     private CompletionStage<Done> insert(DatabaseSpec spec, List<String> allowedAddresses, Sql.Change further) {
-        return logins.change(connection -> {
+        return logins.change(sql.ofTenant(spec.tenantId()), connection -> {
             if (!SiblingRows.MAINTENANCE.contains(spec.name())) {
                 Plan.checkRoom(connection, "database");
             }
@@ -201,7 +201,7 @@ public final class DatabaseRows implements DatabaseCatalog {
         String rename = """
                 UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
                 WHERE id = ? AND name IN (?, ?)""";
-        return logins.change(connection -> {
+        return logins.change(sql.ofDatabase(databaseId), connection -> {
             if (updateUnique(connection, () -> nameTaken(to), rename, to, to, databaseId, from, to) == 0) {
                 throw new CatalogConflict("another request has renamed or deleted \"" + from + "\"");
             }
@@ -249,18 +249,20 @@ public final class DatabaseRows implements DatabaseCatalog {
         String select = SELECT_LISTED + wanted.where() + " ORDER BY d.created_at, d.id LIMIT ? OFFSET ?";
         String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
         boolean all = wanted.values().length == 1;
-        return sql.transaction(connection -> new Page<>(
-                queryPlannedEachTime(connection, select, DatabaseRows::row, wanted.values(limit, offset)),
-                all
-                        ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
-                        : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
-                                .getFirst()));
+        return sql.ofTenant(tenantId)
+                .transaction(connection -> new Page<>(
+                        queryPlannedEachTime(connection, select, DatabaseRows::row, wanted.values(limit, offset)),
+                        all
+                                ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
+                                : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
+                                        .getFirst()));
     }
 
     /** The id comes first, because a branch key could otherwise divert requests by naming a branch like its parent's id. */
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
         String where = "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1";
-        return sql.first(SELECT_LISTED + where, DatabaseRows::row, tenantId, nameOrId, nameOrId, nameOrId);
+        return sql.ofTenant(tenantId)
+                .first(SELECT_LISTED + where, DatabaseRows::row, tenantId, nameOrId, nameOrId, nameOrId);
     }
 
     /** Returns the name of each of these databases that exists, by its id. */
@@ -269,7 +271,8 @@ public final class DatabaseRows implements DatabaseCatalog {
             return completedStage(Map.of());
         }
         String select = "SELECT id, name FROM catalog.listed_database WHERE id = ANY (?)";
-        return sql.transaction(connection -> map(connection, select, row -> row.getString(2), databaseIds));
+        return sql.ofDatabases(databaseIds)
+                .transaction(connection -> map(connection, select, row -> row.getString(2), databaseIds));
     }
 
     /**
@@ -350,7 +353,8 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** Returns whether a database has an enabled subscription. */
     public CompletionStage<Boolean> isSubscriber(String databaseId) {
-        return sql.first("SELECT database_id FROM catalog.subscriber WHERE database_id = ?", TEXT, databaseId)
+        return sql.ofDatabase(databaseId)
+                .first("SELECT database_id FROM catalog.subscriber WHERE database_id = ?", TEXT, databaseId)
                 .thenApply(Optional::isPresent);
     }
 
@@ -359,7 +363,7 @@ public final class DatabaseRows implements DatabaseCatalog {
         String change = subscribed
                 ? "INSERT INTO catalog.subscriber SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING"
                 : "DELETE FROM catalog.subscriber WHERE database_id = ?";
-        return sql.update(change, databaseId);
+        return sql.ofDatabase(databaseId).update(change, databaseId);
     }
 
     public JobRows jobs() {
@@ -409,6 +413,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
+        sql.noteOwner(view.id(), view.tenant());
         Projection projection = new Projection(view, sequence, operations);
         return view.history().deletedAt().isPresent() ? projectDeleted(projection) : projections.add(projection);
     }
@@ -416,7 +421,8 @@ public final class DatabaseRows implements DatabaseCatalog {
     /** Only the first view of a deletion hides the row, so that a late one does not undo an undelete. */
     private CompletionStage<Done> projectDeleted(Projection projection) {
         String id = projection.view().id();
-        return sql.<Boolean>transaction(connection -> {
+        return sql.ofDatabase(id)
+                .<Boolean>transaction(connection -> {
                     Tenants.lockOwnerOf(connection, id);
                     Optional<String> before = DeletedRows.lockDeletedAt(connection, id);
                     project(connection, List.of(projection));
@@ -515,7 +521,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> remove(String databaseId) {
-        CompletionStage<Done> purged = logins.change(connection -> {
+        CompletionStage<Done> purged = logins.change(sql.ofDatabase(databaseId), connection -> {
             Tenants.lockOwnerOf(connection, databaseId);
             boolean wasKept = DeletedRows.wasKept(connection, databaseId);
             RepeatedDeletions.beforePurge(connection, databaseId);

@@ -79,14 +79,14 @@ public final class DatabaseSearch {
     }
 
     public CompletionStage<Found> find(Question question) {
-        return sql.transaction(connection -> new Found(
+        return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> new Found(
                 rows(connection, question, wanted(question), question.limit(), question.offset()),
                 states(connection, question)));
     }
 
     /** For an order that only the awake databases know. It reads no more sleeping ones than a page has. */
     public CompletionStage<WithAllAwake> findWithAllAwake(Question question) {
-        return sql.transaction(connection -> {
+        return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> {
             Conditions ready = wanted(question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);
             List<DatabaseRow> awake = rows(connection, question, ready, Integer.MAX_VALUE, 0);
             // The state would not do here, because it can change between the two statements.

@@ -61,7 +61,7 @@ public final class DeletedRows {
 
     /** The version's row is locked even if it exists, so that a purge at the same time does not take the version back. */
     private CompletionStage<Done> reserve(String databaseId) {
-        return sql.change(connection -> {
+        return sql.ofDatabase(databaseId).change(connection -> {
             update(connection, """
                     INSERT INTO catalog.kept_database SELECT id FROM catalog.database WHERE id = ?
                     ON CONFLICT DO NOTHING""", databaseId);
@@ -111,21 +111,24 @@ public final class DeletedRows {
                         filter.search());
         String select = DatabaseRows.SELECT + wanted.where() + NEWEST_FIRST;
         String count = "SELECT count(*) FROM catalog.database d" + wanted.where();
-        return sql.page(select, count, DatabaseRows::row, limit, offset, wanted.values());
+        return sql.ofTenant(filter.tenantId().orElse(""))
+                .page(select, count, DatabaseRows::row, limit, offset, wanted.values());
     }
 
     /** Returns the IDs of a tenant's hidden databases. */
     public CompletionStage<List<String>> of(String tenantId) {
-        return sql.query("SELECT id FROM catalog.database WHERE tenant_id = ? AND name IS NULL", TEXT, tenantId);
+        return sql.ofTenant(tenantId)
+                .query("SELECT id FROM catalog.database WHERE tenant_id = ? AND name IS NULL", TEXT, tenantId);
     }
 
     /** Returns the storage that a tenant's deleted databases take, without those whose purge has begun. */
     public CompletionStage<Long> keptBytes(String tenantId) {
-        return sql.one(
-                "SELECT coalesce(sum((view ->> 'storage_bytes')::bigint), 0) FROM catalog.database"
-                        + " WHERE tenant_id = ? AND name IS NULL AND view ->> 'purge_at' IS NOT NULL",
-                Queries.NUMBER,
-                tenantId);
+        return sql.ofTenant(tenantId)
+                .one(
+                        "SELECT coalesce(sum((view ->> 'storage_bytes')::bigint), 0) FROM catalog.database"
+                                + " WHERE tenant_id = ? AND name IS NULL AND view ->> 'purge_at' IS NOT NULL",
+                        Queries.NUMBER,
+                        tenantId);
     }
 
     /** Returns the hidden tenant with this name or ID whose database was deleted last. */
@@ -134,7 +137,7 @@ public final class DeletedRows {
                 SELECT t.id, d.spec ->> 'tenant' AS name, t.pg_user, true AS deleting, t.created_at
                 FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
                 WHERE t.name IS NULL AND d.name IS NULL AND ? IN (d.spec ->> 'tenant', t.id)""";
-        return sql.first(select + NEWEST_FIRST + " LIMIT 1", Tenants::tenant, nameOrId);
+        return sql.ofTenant(nameOrId).first(select + NEWEST_FIRST + " LIMIT 1", Tenants::tenant, nameOrId);
     }
 
     /**
@@ -145,7 +148,7 @@ public final class DeletedRows {
      * @param names has the names that the database and its tenant get
      */
     public CompletionStage<Done> undelete(DatabaseRow deleted, DatabaseSpec names) {
-        return logins.change(connection -> {
+        return logins.change(sql.ofTenant(names.tenantId()), connection -> {
             if (!SiblingRows.MAINTENANCE.contains(names.name())) {
                 Plan.checkRoom(connection, "database");
             }

@@ -94,14 +94,15 @@ public final class EventRows {
 
     /** Returns why the last database with this name or id was deleted, if that happened within the last hour. */
     public CompletionStage<Optional<String>> lastDeletion(String tenantId, String database, boolean mayBeName) {
-        return sql.first("SELECT body ->> 'reason'" + LAST_DELETION, TEXT, tenantId, database, mayBeName);
+        return sql.ofTenant(tenantId)
+                .first("SELECT body ->> 'reason'" + LAST_DELETION, TEXT, tenantId, database, mayBeName);
     }
 
     /** Like {@link #lastDeletion}, but only for a branch whose creation has failed. Its record has the branch's ID. */
     public CompletionStage<Optional<String>> failedBranch(String tenantId, String database, boolean mayBeName) {
         String error =
                 "SELECT (SELECT error FROM catalog.operation o WHERE o.id = body ->> 'database_id' AND state = 'failed')";
-        return sql.first(error + LAST_DELETION, TEXT, tenantId, database, mayBeName);
+        return sql.ofTenant(tenantId).first(error + LAST_DELETION, TEXT, tenantId, database, mayBeName);
     }
 
     /** In order. */
@@ -125,7 +126,8 @@ public final class EventRows {
                 .andIfPresent("tenant_id = ?", filter.tenantId())
                 .andIfPresent("body ->> 'tenant' = ?", filter.tenant())
                 .andIfPresent("body ->> 'name' = ?", filter.database());
-        return sql.query(SELECT + wanted.where() + " ORDER BY id DESC LIMIT ?", EventRows::row, wanted.values(limit));
+        return sql.ofTenant(filter.tenantId().orElse(""))
+                .query(SELECT + wanted.where() + " ORDER BY id DESC LIMIT ?", EventRows::row, wanted.values(limit));
     }
 
     private static Row row(ResultSet row) throws SQLException {

@@ -73,7 +73,7 @@ public final class ImportRows {
 
     /** The result lacks the databases that have no mark. */
     public CompletionStage<Map<String, UnfinishedImport>> of(List<String> databaseIds) {
-        return sql.transaction(connection -> read(connection, databaseIds, ""));
+        return sql.ofDatabases(databaseIds).transaction(connection -> read(connection, databaseIds, ""));
     }
 
     private Map<String, UnfinishedImport> read(Connection connection, List<String> databaseIds, String lock)
@@ -100,7 +100,8 @@ public final class ImportRows {
     public CompletionStage<Done> report(String databaseId, String status, Optional<String> error) {
         String report =
                 "UPDATE catalog.unfinished_import SET status = ?, error = ?, updated_at = ? WHERE database_id = ?";
-        return sql.change(connection -> {
+        return sql.ofDatabase(databaseId)
+                .change(connection -> {
                     if (!status.equals(UnfinishedImport.FAILED)) {
                         requireNotFailed(connection, databaseId);
                     }
@@ -126,12 +127,12 @@ public final class ImportRows {
     /** Stores or removes the error of an import, unless it has stopped having the status {@code following}. */
     public CompletionStage<Done> stall(String databaseId, Optional<String> error) {
         String stall = "UPDATE catalog.unfinished_import SET error = ? WHERE database_id = ? AND status = 'following'";
-        return sql.update(stall, error, databaseId);
+        return sql.ofDatabase(databaseId).update(stall, error, databaseId);
     }
 
     /** Removes the mark, and completes when every Gateway admits clients. Repeating it is harmless. */
     public CompletionStage<Done> complete(String databaseId) {
-        return logins.change(connection -> {
+        return logins.change(sql.ofDatabase(databaseId), connection -> {
                     requireNotFailed(connection, databaseId);
                     update(connection, "DELETE FROM catalog.unfinished_import WHERE database_id = ?", databaseId);
                 })

@@ -94,7 +94,8 @@ public final class IntegrityRows {
     /** Asks for a verification or a repair. A repair also verifies, so a verification does not replace it. */
     public CompletionStage<IntegrityRow> request(TimelineOwner database, Mode mode) {
         Instant now = now();
-        return sql.transaction(connection -> {
+        return sql.ofDatabase(database.databaseId())
+                .transaction(connection -> {
                     // The row's lock orders the requests for one database.
                     update(connection, """
                             INSERT INTO catalog.integrity AS i (database_id, due_at)
@@ -140,15 +141,16 @@ public final class IntegrityRows {
 
     /** Returns false once the request was cancelled or replaced. */
     public CompletionStage<Boolean> isRequested(TimelineOwner database, Mode mode) {
-        return sql.one(
-                "SELECT EXISTS (SELECT FROM catalog.operation WHERE state = 'running' AND database_id = ? AND kind = ?)",
-                row -> row.getBoolean(1),
-                database.databaseId(),
-                mode.word());
+        return sql.ofDatabase(database.databaseId())
+                .one(
+                        "SELECT EXISTS (SELECT FROM catalog.operation WHERE state = 'running' AND database_id = ? AND kind = ?)",
+                        row -> row.getBoolean(1),
+                        database.databaseId(),
+                        mode.word());
     }
 
     public CompletionStage<IntegrityRow> of(TimelineOwner database) {
-        return sql.transaction(connection -> find(connection, database));
+        return sql.ofDatabase(database.databaseId()).transaction(connection -> find(connection, database));
     }
 
     private static IntegrityRow find(Connection connection, TimelineOwner database) throws SQLException {
@@ -169,7 +171,8 @@ public final class IntegrityRows {
                 new Conditions().and(NOT_HIDDEN + " AND damaged > 0").andIfPresent("t.id = ?", tenantId);
         String from = " FROM" + JOINED + wanted.where();
         String select = COLUMNS + from + " ORDER BY t.name NULLS FIRST, d.name";
-        return sql.page(select, "SELECT count(*)" + from, IntegrityRows::row, limit, offset, wanted.values());
+        return sql.ofTenant(tenantId.orElse(""))
+                .page(select, "SELECT count(*)" + from, IntegrityRows::row, limit, offset, wanted.values());
     }
 
     /** Claims the oldest request that no node is working on. */

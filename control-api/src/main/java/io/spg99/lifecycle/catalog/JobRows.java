@@ -49,7 +49,8 @@ public final class JobRows {
     }
 
     CompletionStage<Done> save(String databaseId, int generation, long report, Optional<Instant> time) {
-        return sql.update("""
+        return sql.ofDatabase(databaseId)
+                .update("""
                 INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report, saved_at)
                 SELECT id, nullif(?, '')::timestamptz, ?, ?, ? FROM catalog.database WHERE id = ?
                 ON CONFLICT (database_id) DO UPDATE
@@ -60,7 +61,7 @@ public final class JobRows {
 
     /** The jobs count as due. The pause before the next wake is as long as they have been, and at most an hour. */
     CompletionStage<Done> markUnreadable(String databaseId, int generation, long report) {
-        return sql.update("""
+        return sql.ofDatabase(databaseId).update("""
                 INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report, saved_at)
                 SELECT id, ?, ?, ?, ? FROM catalog.database WHERE id = ?
                 ON CONFLICT (database_id) DO UPDATE
@@ -72,19 +73,21 @@ public final class JobRows {
 
     CompletionStage<Done> saveObstacle(String databaseId, Optional<JobObstacle> obstacle) {
         String word = obstacle.map(JobObstacle::word).orElse("");
-        return sql.update(
-                "UPDATE catalog.job_time SET obstacle = nullif(?, '') WHERE database_id = ? AND coalesce(obstacle, '') <> ?",
-                word,
-                databaseId,
-                word);
+        return sql.ofDatabase(databaseId)
+                .update(
+                        "UPDATE catalog.job_time SET obstacle = nullif(?, '') WHERE database_id = ? AND coalesce(obstacle, '') <> ?",
+                        word,
+                        databaseId,
+                        word);
     }
 
     /** Returns why no job of the database can start, if its last attempt has failed. */
     public CompletionStage<Optional<JobObstacle>> obstacle(String databaseId) {
-        return sql.first(
-                "SELECT obstacle FROM catalog.job_time WHERE database_id = ? AND obstacle IS NOT NULL",
-                row -> JobObstacle.named(row.getString(1)),
-                databaseId);
+        return sql.ofDatabase(databaseId)
+                .first(
+                        "SELECT obstacle FROM catalog.job_time WHERE database_id = ? AND obstacle IS NOT NULL",
+                        row -> JobObstacle.named(row.getString(1)),
+                        databaseId);
     }
 
     /** Counts the databases whose jobs are on and cannot start. */
@@ -97,20 +100,21 @@ public final class JobRows {
     }
 
     CompletionStage<Done> markInDoubt(String databaseId, int generation) {
-        return sql.update(
-                "UPDATE catalog.job_time SET due_at = least(due_at, ?), saved_at = greatest(saved_at, ?), generation = ?, report = ?"
-                        + " WHERE database_id = ? AND generation <= ?",
-                thisMinute(),
-                thisMinute(),
-                generation,
-                Long.MAX_VALUE,
-                databaseId,
-                generation);
+        return sql.ofDatabase(databaseId)
+                .update(
+                        "UPDATE catalog.job_time SET due_at = least(due_at, ?), saved_at = greatest(saved_at, ?), generation = ?, report = ?"
+                                + " WHERE database_id = ? AND generation <= ?",
+                        thisMinute(),
+                        thisMinute(),
+                        generation,
+                        Long.MAX_VALUE,
+                        databaseId,
+                        generation);
     }
 
     /** Call this before jobs are turned on. Only a writer can then tell whether there are any. */
     public CompletionStage<Done> markDue(String databaseId) {
-        return sql.update(MARK_DUE, thisMinute(), databaseId);
+        return sql.ofDatabase(databaseId).update(MARK_DUE, thisMinute(), databaseId);
     }
 
     /** Makes the databases due whose time was saved by a clock that was ahead. Their writers then plan again. */
@@ -134,18 +138,20 @@ public final class JobRows {
 
     /** Returns false only if the database has certainly never had a job. */
     public CompletionStage<Boolean> mayHaveJobs(String databaseId) {
-        return sql.first(MAY_HAVE_JOBS, TEXT, databaseId).thenApply(Optional::isPresent);
+        return sql.ofDatabase(databaseId).first(MAY_HAVE_JOBS, TEXT, databaseId).thenApply(Optional::isPresent);
     }
 
     /** Returns true if a writer has ever reported about jobs, which it does before it creates the extension. */
     public CompletionStage<Boolean> isKnown(String databaseId) {
-        return sql.first("SELECT database_id FROM catalog.job_time WHERE database_id = ?", TEXT, databaseId)
+        return sql.ofDatabase(databaseId)
+                .first("SELECT database_id FROM catalog.job_time WHERE database_id = ?", TEXT, databaseId)
                 .thenApply(Optional::isPresent);
     }
 
     /** Returns the time of each of these databases that has one, whether its jobs are on or off. */
     public CompletionStage<Map<String, Instant>> of(List<String> databaseIds) {
-        return sql.query(
+        return sql.ofDatabases(databaseIds)
+                .query(
                         "SELECT database_id, due_at FROM catalog.job_time"
                                 + " WHERE database_id = ANY (string_to_array(?, ',')) AND due_at IS NOT NULL",
                         JobRows::due,

@@ -89,7 +89,7 @@ public final class KeptAnswers {
                 + " VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
         String select = "SELECT request = ?, status, sealed_body, begun_at FROM catalog.answer" + OF_REQUEST;
         Queries.Reader<Begun> before = row -> before(row, place(key.id(), idempotencyKey), now.minus(longest));
-        return sql.transaction(connection -> {
+        return sql.ofKey(key).transaction(connection -> {
             update(connection, clean, now.minus(KEPT), now.minus(ABANDONED));
             if (update(connection, insert, key.id(), idempotencyKey, hash, now, status) == 1) {
                 return new Begun.First();
@@ -117,7 +117,7 @@ public final class KeptAnswers {
 
     public CompletionStage<Done> finish(ApiKey key, String idempotencyKey, int status, String body) {
         String finish = "UPDATE catalog.answer SET status = ?, sealed_body = ?" + OF_REQUEST;
-        return sql.change(connection -> {
+        return sql.ofKey(key).change(connection -> {
             byte[] sealed = masterKey.seal(connection, body, place(key.id(), idempotencyKey));
             update(connection, finish, status, sealed, key.id(), idempotencyKey);
         });
@@ -125,6 +125,6 @@ public final class KeptAnswers {
 
     /** It failed for a reason that may pass: who sends it again is the first. */
     public CompletionStage<Done> forget(ApiKey key, String idempotencyKey) {
-        return sql.update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
+        return sql.ofKey(key).update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
     }
 }

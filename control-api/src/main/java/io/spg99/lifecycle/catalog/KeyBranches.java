@@ -56,25 +56,26 @@ public final class KeyBranches {
     public CompletionStage<Optional<KeyBranch>> find(String databaseId) {
         String select = "SELECT b.parent_id, b.key_name, " + IS_OUTDATED
                 + " FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id WHERE d.id = ?";
-        return sql.first(
-                select, row -> new KeyBranch(row.getString(1), row.getString(2), row.getBoolean(3)), databaseId);
+        return sql.ofDatabase(databaseId)
+                .first(select, row -> new KeyBranch(row.getString(1), row.getString(2), row.getBoolean(3)), databaseId);
     }
 
     /** Returns the first 100 names of the parent's outdated branches. */
     public CompletionStage<List<String>> outdated(String parentId) {
         String select = "SELECT d.name FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id"
                 + " WHERE b.parent_id = ? AND d.state <> 'deleting' AND " + IS_OUTDATED + " ORDER BY 1 LIMIT 100";
-        return sql.query(select, TEXT, parentId);
+        return sql.ofDatabase(parentId).query(select, TEXT, parentId);
     }
 
     public CompletionStage<Optional<String>> requiredScript(String parentId) {
-        return sql.first("SELECT script FROM catalog.required_script WHERE database_id = ?", TEXT, parentId);
+        return sql.ofDatabase(parentId)
+                .first("SELECT script FROM catalog.required_script WHERE database_id = ?", TEXT, parentId);
     }
 
     /** Sets or removes the script, and completes when the Gateways know which branches are outdated. */
     public CompletionStage<Done> require(String parentId, Optional<String> script) {
         String mark = "UPDATE catalog.key_branch SET required_sha256 = " + REQUIRED_SHA256 + " WHERE parent_id = ?";
-        return logins.change(connection -> {
+        return logins.change(sql.ofDatabase(parentId), connection -> {
                     lock(connection, parentId);
                     update(connection, "DELETE FROM catalog.required_script WHERE database_id = ?", parentId);
                     if (script.isPresent()) {

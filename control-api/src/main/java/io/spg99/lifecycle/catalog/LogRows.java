@@ -160,7 +160,7 @@ public final class LogRows {
     /** Returns the lines after number {@code id}, oldest first. */
     public CompletionStage<List<Row>> after(String databaseId, long id, int limit) {
         String select = SELECT + " WHERE database_id = ? AND id > ? ORDER BY id LIMIT ?";
-        return sql.query(select, LogRows::row, databaseId, id, limit);
+        return sql.ofDatabase(databaseId).query(select, LogRows::row, databaseId, id, limit);
     }
 
     /** Returns the newest matching lines before number {@code id}, oldest first. */
@@ -168,14 +168,15 @@ public final class LogRows {
             String databaseId, long id, Optional<Instant> since, String text, int limit) {
         String select = SELECT + " WHERE database_id = ? AND id < ? AND at >= ?"
                 + " AND strpos(lower(severity || ' ' || code || ' ' || message), lower(?)) > 0 ORDER BY id DESC LIMIT ?";
-        return sql.query(select, LogRows::row, databaseId, id, since.orElse(Instant.EPOCH), text, limit)
+        return sql.ofDatabase(databaseId)
+                .query(select, LogRows::row, databaseId, id, since.orElse(Instant.EPOCH), text, limit)
                 .thenApply(List::reversed);
     }
 
     /** Returns the text of the newest line with this SQLSTATE that the platform itself has logged. */
     public CompletionStage<Optional<String>> newestOfPlatform(String databaseId, String code) {
         String select = SELECT + " WHERE database_id = ? AND process = 0 AND code = ? ORDER BY id DESC LIMIT 1";
-        return sql.first(select, row -> row(row).line().message(), databaseId, code);
+        return sql.ofDatabase(databaseId).first(select, row -> row(row).line().message(), databaseId, code);
     }
 
     /**
@@ -185,11 +186,11 @@ public final class LogRows {
     public CompletionStage<Long> last(String databaseId, Optional<Instant> before) {
         String lines = " FROM catalog.log_line WHERE database_id = ?";
         if (before.isEmpty()) {
-            return sql.one("SELECT coalesce(max(id), 0)" + lines, NUMBER, databaseId);
+            return sql.ofDatabase(databaseId).one("SELECT coalesce(max(id), 0)" + lines, NUMBER, databaseId);
         }
         String select = "SELECT coalesce((SELECT min(id) - 1" + lines + " AND at BETWEEN ? AND ?), max(id), 0)" + lines;
         Instant present = ClusterClock.now().plus(ClusterClock.TOLERANCE);
-        return sql.one(select, NUMBER, databaseId, before.get(), present, databaseId);
+        return sql.ofDatabase(databaseId).one(select, NUMBER, databaseId, before.get(), present, databaseId);
     }
 
     private static Row row(ResultSet row) throws SQLException {

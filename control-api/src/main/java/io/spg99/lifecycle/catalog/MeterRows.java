@@ -185,7 +185,7 @@ public final class MeterRows implements MeterStore {
         double step = (double) resolution.step().toSeconds();
         int source = Math.toIntExact(resolution.source().toSeconds());
         Queries.Reader<Point> point = row -> new Point(row.getTimestamp(1).toInstant(), sample(row));
-        return sql.query(THINNED, point, step, databaseId, source, from, to);
+        return sql.ofDatabase(databaseId).query(THINNED, point, step, databaseId, source, from, to);
     }
 
     private static Sample sample(ResultSet row) throws SQLException {
@@ -206,6 +206,6 @@ public final class MeterRows implements MeterStore {
                 "SELECT at, phases FROM catalog.wake WHERE database_id = ? AND at >= ? ORDER BY at DESC LIMIT ?";
         Queries.Reader<Wake> wake =
                 row -> new Wake(row.getTimestamp(1).toInstant(), Json.read(row.getString(2), JsonNode.class));
-        return sql.query(select, wake, databaseId, from, limit);
+        return sql.ofDatabase(databaseId).query(select, wake, databaseId, from, limit);
     }
 }

@@ -232,7 +232,8 @@ public final class OperationRows {
         filter.database().ifPresent(names -> wanted.and(named, names.get(0), names.get(1), names.get(0), names.get(1)));
         String from = " FROM " + SHOWN + wanted.where();
         String select = "SELECT *" + from + " ORDER BY started_at DESC, id";
-        return sql.page(select, "SELECT count(*)" + from, row -> row(row).operation(), limit, offset, wanted.values());
+        return sql.ofTenant(filter.tenantId().orElse(""))
+                .page(select, "SELECT count(*)" + from, row -> row(row).operation(), limit, offset, wanted.values());
     }
 
     private static Row row(ResultSet row) throws SQLException {

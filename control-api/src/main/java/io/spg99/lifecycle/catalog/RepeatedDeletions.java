@@ -26,7 +26,7 @@ public final class RepeatedDeletions {
 
     /** From now on, only its ID purges a database of the same name that was deleted before this one. */
     public CompletionStage<Done> beforePurge(String databaseId) {
-        return sql.change(connection -> beforePurge(connection, databaseId));
+        return sql.ofDatabase(databaseId).change(connection -> beforePurge(connection, databaseId));
     }
 
     static void beforePurge(Connection connection, String databaseId) throws SQLException {
@@ -42,7 +42,7 @@ public final class RepeatedDeletions {
 
     /** From now on, only its ID purges another deleted tenant of the same name. */
     public CompletionStage<Done> beforePurge(Tenant tenant) {
-        return sql.update("""
+        return sql.ofTenant(tenant.id()).update("""
                     INSERT INTO catalog.purge_needs_id
                     SELECT id, true FROM catalog.database WHERE name IS NULL AND spec ->> 'tenant' = ? AND tenant_id <> ?
                     FOR KEY SHARE ON CONFLICT (database_id) DO UPDATE SET whole_tenant = true""", tenant.name(), tenant.id());
@@ -50,18 +50,20 @@ public final class RepeatedDeletions {
 
     /** Returns those of these deleted databases that a purge by name does not reach. */
     public CompletionStage<List<String>> purgeNeedsId(List<String> databaseIds) {
-        return sql.query(
-                "SELECT database_id FROM catalog.purge_needs_id WHERE database_id = ANY (?)",
-                Queries.TEXT,
-                databaseIds);
+        return sql.ofDatabases(databaseIds)
+                .query(
+                        "SELECT database_id FROM catalog.purge_needs_id WHERE database_id = ANY (?)",
+                        Queries.TEXT,
+                        databaseIds);
     }
 
     public CompletionStage<Boolean> purgeNeedsId(Tenant deleted) {
-        return sql.transaction(connection -> Queries.exists(
-                connection,
-                "SELECT FROM catalog.purge_needs_id JOIN catalog.database ON id = database_id"
-                        + " WHERE whole_tenant AND tenant_id = ? LIMIT 1",
-                deleted.id()));
+        return sql.ofTenant(deleted.id())
+                .transaction(connection -> Queries.exists(
+                        connection,
+                        "SELECT FROM catalog.purge_needs_id JOIN catalog.database ON id = database_id"
+                                + " WHERE whole_tenant AND tenant_id = ? LIMIT 1",
+                        deleted.id()));
     }
 
     /** The next deletion of an undeleted database is the last one of its name. */
@@ -72,7 +74,8 @@ public final class RepeatedDeletions {
     /** Returns the ID of the database that the first attempt of this {@code DROP DATABASE} has found. */
     public CompletionStage<String> beforeDrop(String requestId, String databaseId) {
         Instant now = ClusterClock.now();
-        return sql.one("""
+        return sql.ofDatabase(databaseId)
+                .one("""
                 WITH old AS (DELETE FROM catalog.sql_drop WHERE request_id IN (
                     SELECT request_id FROM catalog.sql_drop WHERE begun_at < ? FOR UPDATE SKIP LOCKED))
                 INSERT INTO catalog.sql_drop VALUES (?, ?, ?)

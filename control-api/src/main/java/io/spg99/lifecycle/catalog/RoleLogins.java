@@ -67,7 +67,8 @@ final class RoleLogins {
      */
     static CompletionStage<Boolean> write(
             Sql sql, String databaseId, LoginScope scope, List<Login> logins, Sender sender) {
-        return sql.<Boolean>transaction(connection -> {
+        return sql.ofDatabase(databaseId)
+                .<Boolean>transaction(connection -> {
                     int removed = removeOthers(connection, databaseId, scope, logins);
                     List<Login> different = different(connection, databaseId, logins);
                     int written = upsert(connection, databaseId, different, sender);
@@ -87,13 +88,16 @@ final class RoleLogins {
     }
 
     static CompletionStage<List<Login>> read(Sql sql, String databaseId) {
-        return sql.query(READ_ALL, RoleLogins::login, databaseId);
+        return sql.ofDatabase(databaseId).query(READ_ALL, RoleLogins::login, databaseId);
     }
 
     /** Returns the logins whose passwords were set in the database itself, oldest first. */
     static CompletionStage<List<Login>> readOwn(Sql sql, String databaseId) {
-        return sql.query(
-                READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role", RoleLogins::login, databaseId);
+        return sql.ofDatabase(databaseId)
+                .query(
+                        READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role",
+                        RoleLogins::login,
+                        databaseId);
     }
 
     static Login login(ResultSet row) throws SQLException {

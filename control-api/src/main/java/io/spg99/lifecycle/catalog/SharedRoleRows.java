@@ -98,7 +98,8 @@ public final class SharedRoleRows {
     }
 
     public CompletionStage<Map<String, Status>> status(Collection<String> databaseIds) {
-        return sql.transaction(connection -> map(connection, STATUS, SharedRoleRows::status, databaseIds));
+        return sql.ofDatabases(databaseIds)
+                .transaction(connection -> map(connection, STATUS, SharedRoleRows::status, databaseIds));
     }
 
     private static Optional<Status> status(Connection connection, String databaseId) throws SQLException {
@@ -131,7 +132,7 @@ public final class SharedRoleRows {
         String select =
                 "(%1$s WHERE NOT %3$s ORDER BY created_at, id) UNION ALL (%1$s WHERE %3$s ORDER BY created_at, id LIMIT %2$d)"
                         .formatted(OF_DATABASE, MOST_LISTED, IS_LISTED);
-        return sql.transaction(connection -> {
+        return sql.ofDatabase(databaseId).transaction(connection -> {
             Optional<Status> status = status(connection, databaseId);
             List<SharedRole> roles =
                     status.filter(found -> !found.version().isEmpty()).isPresent()
@@ -161,7 +162,7 @@ public final class SharedRoleRows {
 
     /** A branch with a password of its own changes nothing, whatever its agent reports. */
     public CompletionStage<Done> change(String databaseId, Changes changes) {
-        return logins.change(connection -> {
+        return logins.change(sql.ofDatabase(databaseId), connection -> {
             // The changes of one tenant take turns, so that those of several roles cannot deadlock.
             Tenants.lockOwnerOf(connection, databaseId);
             Optional<Status> status = status(connection, databaseId).filter(found -> !found.isolated());
@@ -263,7 +264,8 @@ public final class SharedRoleRows {
         applied.own().forEach((key, role) -> roles.set(key, Json.MAPPER.valueToTree(role.fields())));
         String own = roles.toString();
         record Stored(boolean sameHidden, boolean sameOtherwise) {}
-        return sql.transaction(connection -> {
+        return sql.ofDatabase(databaseId)
+                .transaction(connection -> {
                     Stored stored = first(
                                     connection,
                                     IS_APPLIED,
@@ -316,27 +318,32 @@ public final class SharedRoleRows {
 
     /** Returns the owner's name for each of these databases that one of its own roles owns, by the database's ID. */
     public CompletionStage<Map<String, String>> unsharedOwners(Collection<String> databaseIds) {
-        return sql.transaction(connection -> map(
-                connection,
-                "SELECT database_id, name FROM catalog.unshared_owner WHERE database_id = ANY (?)",
-                row -> row.getString(2),
-                databaseIds));
+        return sql.ofDatabases(databaseIds)
+                .transaction(connection -> map(
+                        connection,
+                        "SELECT database_id, name FROM catalog.unshared_owner WHERE database_id = ANY (?)",
+                        row -> row.getString(2),
+                        databaseIds));
     }
 
     /** Gives a database these roles of its tenant. Its agent must be told next. */
     public CompletionStage<Done> share(String databaseId, Collection<String> roleIds) {
-        return logins.change(connection -> share(connection, databaseId, roleIds));
+        return logins.change(sql.ofDatabase(databaseId), connection -> share(connection, databaseId, roleIds));
     }
 
     /** Takes back what {@link #share} has done. */
     public CompletionStage<Done> unshare(String databaseId, Collection<String> roleIds) {
-        return logins.change(connection -> leave(connection, databaseId, roleIds));
+        return logins.change(sql.ofDatabase(databaseId), connection -> leave(connection, databaseId, roleIds));
     }
 
     /** Returns the shared roles that have these names in the database. */
     public CompletionStage<List<SharedRole>> named(String databaseId, Collection<String> names) {
-        return sql.query(
-                OF_DATABASE + "WHERE name = ANY (?) AND " + IS_NOT_HIDDEN, SharedRoleRows::role, databaseId, names);
+        return sql.ofDatabase(databaseId)
+                .query(
+                        OF_DATABASE + "WHERE name = ANY (?) AND " + IS_NOT_HIDDEN,
+                        SharedRoleRows::role,
+                        databaseId,
+                        names);
     }
 
     public CompletionStage<Optional<SharedRole>> named(String databaseId, String name) {
@@ -350,7 +357,7 @@ public final class SharedRoleRows {
                 + " CASE WHEN until < '9999-01-01' THEN floor(greatest(extract(epoch FROM until), 0))::bigint END, id FROM ("
                 + OF_DATABASE + "WHERE NOT " + IS_LISTED + " AND " + IS_NOT_HIDDEN + " AND " + LoginQuery.CAN_LOG_IN
                 + ") r, LATERAL (SELECT (definition ->> 'valid_until')::timestamp AS until) validity";
-        return sql.transaction(connection -> {
+        return sql.ofDatabase(databaseId).transaction(connection -> {
             if (exists(connection, "SELECT FROM catalog.branch_password WHERE database_id = ?", databaseId)) {
                 return Optional.empty();
             }
@@ -367,15 +374,16 @@ public final class SharedRoleRows {
                 SELECT s.database_id, r.id, r.everywhere, r.name
                 FROM catalog.role_state s JOIN catalog.shared_role r ON r.id = s.owner_id
                 WHERE s.database_id = ANY (?) AND r.name IS NOT NULL""";
-        return sql.transaction(connection -> map(
-                connection,
-                select,
-                row -> new SharedRole(
-                        row.getString(2),
-                        SharedRole.Way.RECEIVED,
-                        row.getBoolean(3),
-                        new RoleDefinition(Map.of("name", row.getString(4)))),
-                databaseIds));
+        return sql.ofDatabases(databaseIds)
+                .transaction(connection -> map(
+                        connection,
+                        select,
+                        row -> new SharedRole(
+                                row.getString(2),
+                                SharedRole.Way.RECEIVED,
+                                row.getBoolean(3),
+                                new RoleDefinition(Map.of("name", row.getString(4)))),
+                        databaseIds));
     }
 
     /** Returns the names of the first ten databases that the role owns. */
@@ -386,37 +394,43 @@ public final class SharedRoleRows {
     }
 
     public CompletionStage<Boolean> isIn(String databaseId, String roleId) {
-        return sql.transaction(connection -> exists(
-                connection, "SELECT FROM catalog.database_role WHERE database_id = ? AND id = ?", databaseId, roleId));
+        return sql.ofDatabase(databaseId)
+                .transaction(connection -> exists(
+                        connection,
+                        "SELECT FROM catalog.database_role WHERE database_id = ? AND id = ?",
+                        databaseId,
+                        roleId));
     }
 
     /** Makes the tenant's database of this name share its roles as {@code postgres} does. It must not exist yet. */
     public CompletionStage<Done> nameFirstDatabase(String tenantId, String name) {
-        return sql.update("INSERT INTO catalog.first_database VALUES (?, ?)", tenantId, name);
+        return sql.ofTenant(tenantId).update("INSERT INTO catalog.first_database VALUES (?, ?)", tenantId, name);
     }
 
     /** Whether the database shares all its roles while it has {@code shared_roles}. */
     public CompletionStage<Boolean> isSource(String databaseId) {
-        return sql.transaction(connection ->
-                exists(connection, "SELECT FROM catalog.database d WHERE d.id = ? AND " + IS_SOURCE, databaseId));
+        return sql.ofDatabase(databaseId)
+                .transaction(connection -> exists(
+                        connection, "SELECT FROM catalog.database d WHERE d.id = ? AND " + IS_SOURCE, databaseId));
     }
 
     public CompletionStage<Boolean> hasPostgres(String tenantUser) {
-        return sql.transaction(connection -> exists(connection, """
+        return sql.ofTenant(tenantUser).transaction(connection -> exists(connection, """
         SELECT FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
         WHERE t.pg_user = ? AND d.name = 'postgres' AND d.state <> 'creating'""", tenantUser));
     }
 
     /** Whether a shared role that the database lacks has this name. Its server knows best about those that it has. */
     public CompletionStage<Boolean> isNameTakenElsewhere(DatabaseSpec database, String name) {
-        return sql.transaction(connection -> exists(connection, """
+        return sql.ofTenant(database.tenantId())
+                .transaction(connection -> exists(connection, """
         SELECT FROM catalog.shared_role r WHERE tenant_id = ? AND name = ?
         AND NOT EXISTS (SELECT FROM catalog.database_role WHERE database_id = ? AND id = r.id)""", database.tenantId(), name, database.databaseId()));
     }
 
     /** Returns the names of the roles that a database with {@code shared_roles} would get, and this one lacks. */
     public CompletionStage<List<String>> notYetIn(DatabaseSpec database) {
-        return sql.query("""
+        return sql.ofTenant(database.tenantId()).query("""
                 SELECT name FROM catalog.shared_role r WHERE tenant_id = ? AND everywhere AND name IS NOT NULL
                 AND NOT EXISTS (SELECT FROM catalog.role_share WHERE database_id = ? AND role_id = r.id)
                 ORDER BY name""", TEXT, database.tenantId(), database.databaseId());
@@ -424,29 +438,33 @@ public final class SharedRoleRows {
 
     /** Returns the names of the roles that the database has only because of {@code shared_roles}. */
     public CompletionStage<List<String>> givenBySetting(String databaseId) {
-        return sql.query(
-                "SELECT definition ->> 'name' FROM (%sWHERE way >= %d AND %s) r ORDER BY 1"
-                        .formatted(OF_DATABASE, number(SharedRole.Way.EVERYWHERE), IS_NOT_HIDDEN),
-                TEXT,
-                databaseId);
+        return sql.ofDatabase(databaseId)
+                .query(
+                        "SELECT definition ->> 'name' FROM (%sWHERE way >= %d AND %s) r ORDER BY 1"
+                                .formatted(OF_DATABASE, number(SharedRole.Way.EVERYWHERE), IS_NOT_HIDDEN),
+                        TEXT,
+                        databaseId);
     }
 
     /** Whether the holder of a branch's password may have made the database's roles. */
     public CompletionStage<Boolean> isFromBranch(String databaseId) {
-        return sql.transaction(connection -> exists(connection, """
+        return sql.ofDatabase(databaseId).transaction(connection -> exists(connection, """
                 SELECT FROM catalog.role_state WHERE database_id = ? AND from_branch
                 UNION ALL SELECT FROM catalog.branch_password WHERE database_id = ?""", databaseId, databaseId));
     }
 
     /** Notes who has dropped a database by SQL. One without a row has no roles that a successor could get. */
     public CompletionStage<Done> dropped(String databaseId, Optional<String> roleId) {
-        return sql.update(
-                "UPDATE catalog.role_state SET dropped_by = ? WHERE database_id = ?", roleId.orElse(""), databaseId);
+        return sql.ofDatabase(databaseId)
+                .update(
+                        "UPDATE catalog.role_state SET dropped_by = ? WHERE database_id = ?",
+                        roleId.orElse(""),
+                        databaseId);
     }
 
     /** Returns the ID of the database whose own role has this name and this verifier. */
     public CompletionStage<Optional<String>> homeOf(String tenantUser, String role, String verifierSha256) {
-        return sql.first("""
+        return sql.ofTenant(tenantUser).first("""
                 SELECT d.id FROM catalog.login l JOIN catalog.listed_database d ON d.id = l.database_id
                      JOIN catalog.tenant t ON t.id = d.tenant_id
                 WHERE t.pg_user = ? AND l.role = ? AND encode(sha256(convert_to(l.verifier, 'UTF8')), 'hex') = ?
@@ -455,11 +473,16 @@ public final class SharedRoleRows {
 
     /** Returns the shared role with this name and this verifier. */
     public CompletionStage<Optional<SharedRole>> proved(String tenantUser, String role, String verifierSha256) {
-        return sql.first(
-                """
+        return sql.ofTenant(tenantUser)
+                .first(
+                        """
                 SELECT r.id, %d, r.everywhere, r.definition FROM catalog.shared_role r JOIN catalog.tenant t ON t.id = r.tenant_id
                 WHERE t.pg_user = ? AND r.name = ?
                     AND encode(sha256(convert_to(r.definition ->> 'password', 'UTF8')), 'hex') = ?
-                ORDER BY r.created_at, r.id LIMIT 1""".formatted(number(SharedRole.Way.RECEIVED)), SharedRoleRows::role, tenantUser, role, verifierSha256);
+                ORDER BY r.created_at, r.id LIMIT 1""".formatted(number(SharedRole.Way.RECEIVED)),
+                        SharedRoleRows::role,
+                        tenantUser,
+                        role,
+                        verifierSha256);
     }
 }

@@ -78,17 +78,18 @@ public final class SiblingRows {
     }
 
     public CompletionStage<Optional<Entry>> withId(String databaseId) {
-        return sql.first(SELECT + "WHERE d.id = ?", SiblingRows::entry, databaseId);
+        return sql.ofDatabase(databaseId).first(SELECT + "WHERE d.id = ?", SiblingRows::entry, databaseId);
     }
 
     public CompletionStage<Optional<Entry>> named(String tenantId, String name) {
-        return sql.first(SELECT + "WHERE d.tenant_id = ? AND d.name = ?", SiblingRows::entry, tenantId, name);
+        return sql.ofTenant(tenantId)
+                .first(SELECT + "WHERE d.tenant_id = ? AND d.name = ?", SiblingRows::entry, tenantId, name);
     }
 
     /** Returns the databases of the caller's tenant in the order of their names, without those that are being deleted. */
     public CompletionStage<List<Entry>> page(DatabaseSpec caller, String afterName, int limit) {
         String where = "WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting' ORDER BY d.name LIMIT " + limit;
-        return sql.query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName);
+        return sql.ofTenant(caller.tenantId()).query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName);
     }
 
     /** The same, of the databases that have this shared role. */
@@ -97,7 +98,8 @@ public final class SiblingRows {
         WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting'
             AND EXISTS (SELECT FROM catalog.database_role r WHERE r.database_id = d.id AND r.id = ? AND %s)
         ORDER BY d.name LIMIT %d""".formatted(SharedRoleRows.IS_NOT_HIDDEN, limit);
-        return sql.query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName, roleId);
+        return sql.ofTenant(caller.tenantId())
+                .query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName, roleId);
     }
 
     private static Entry entry(ResultSet row) throws SQLException {
@@ -117,13 +119,13 @@ public final class SiblingRows {
                         Optional.ofNullable(row.getObject(6, Long.class)),
                         Optional.ofNullable(row.getObject(7, Long.class))),
                 AllowedAddressRows.ranges(row, 8));
-        return sql.first(WIDEST, widest, pgUser, pgUser);
+        return sql.ofTenant(pgUser).first(WIDEST, widest, pgUser, pgUser);
     }
 
     /** An empty value leaves that attribute as it is. */
     public CompletionStage<Done> change(
             String databaseId, Optional<Boolean> template, Optional<Boolean> allowsConnections) {
-        return logins.change(connection -> {
+        return logins.change(sql.ofDatabase(databaseId), connection -> {
             insert(connection, databaseId, new Attributes(Optional.empty(), false, true));
             update(connection, """
                     UPDATE catalog.sql_database

@@ -2,27 +2,35 @@ package io.spg99.lifecycle.catalog;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.spg99.storage.fair.FairPool;
+import io.spg99.storage.fair.Requester;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
-/** Runs transactions on threads of its own, as many as there are connections; what waits for them is bounded. */
+/**
+ * Runs transactions on threads of its own, as many as there are connections; what waits for them is bounded. Tenants
+ * take turns, so a caller says with {@link #of} or its like for whom it asks. All other requests count as one tenant.
+ */
 final class Sql implements AutoCloseable {
 
     /** A new index reads all databases, which can take longer than a request may. */
     private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);
+
+    private static final int MOST_OWNERS = 10_000;
 
     /** These functions of PostgreSQL write WAL and create its files. */
     private static final Set<String> WAL_WRITERS = Set.of("XLogWrite", "XLogFileInitInternal");
@@ -39,7 +47,12 @@ final class Sql implements AutoCloseable {
     }
 
     private final HikariDataSource connections;
-    private final ThreadPoolExecutor threads;
+    private final FairPool threads;
+    private final Requester requester;
+
+    /** The tenant of each database whose view this node has written lately. */
+    private final Map<String, String> owners;
+
     private final boolean inSystemDatabase;
 
     Sql(CatalogSettings settings) {
@@ -57,18 +70,53 @@ final class Sql implements AutoCloseable {
         config.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         config.addDataSourceProperty("applicationName", "spg99-catalog");
         connections = new HikariDataSource(config);
-        AtomicInteger number = new AtomicInteger();
-        threads = new ThreadPoolExecutor(
+        threads = new FairPool(
                 settings.poolSize(),
                 settings.poolSize(),
-                0,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(settings.queueSize()),
-                work -> {
-                    Thread thread = new Thread(work, "catalog-" + number.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                settings.queueSize(),
+                Thread.ofPlatform().daemon().name("catalog-", 1).factory());
+        requester = Requester.of("");
+        owners = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true) {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
+                return size() > MOST_OWNERS;
+            }
+        });
+    }
+
+    private Sql(Sql shared, Requester requester) {
+        this.connections = shared.connections;
+        this.threads = shared.threads;
+        this.owners = shared.owners;
+        this.inSystemDatabase = shared.inSystemDatabase;
+        this.requester = requester;
+    }
+
+    /** Returns the same connections, for requests that wait in this requester's queue. */
+    Sql of(Requester other) {
+        return new Sql(this, other);
+    }
+
+    Sql ofTenant(String tenant) {
+        return of(Requester.of(tenant));
+    }
+
+    /** The databases whose tenant this node does not know count as one tenant. */
+    Sql ofDatabase(String databaseId) {
+        return of(new Requester(owners.getOrDefault(databaseId, "unknown tenants"), databaseId));
+    }
+
+    /** The databases of one request usually have one tenant. */
+    Sql ofDatabases(Collection<String> databaseIds) {
+        return databaseIds.stream().findFirst().map(this::ofDatabase).orElse(this);
+    }
+
+    Sql ofKey(ApiKey key) {
+        return ofTenant(key.tenantId().orElse(key.id()));
+    }
+
+    void noteOwner(String databaseId, String tenant) {
+        owners.put(databaseId, tenant);
     }
 
     /** On the caller's thread, each statement its own transaction: for the migration at start. */
@@ -86,15 +134,18 @@ final class Sql implements AutoCloseable {
      */
     <T> CompletionStage<T> transaction(Work<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        try {
-            threads.execute(() -> complete(result, work));
-        } catch (RejectedExecutionException e) {
-            String cause = threads.isShutdown()
-                    ? "this node has closed its connections to the catalog"
-                    : "too many requests are waiting for the catalog";
-            result.completeExceptionally(new CatalogUnavailable(cause, e));
-        }
+        CompletableFuture<?> unused = threads.submit(requester, Executors.callable(() -> complete(result, work)))
+                .exceptionally(failure -> result.completeExceptionally(
+                        failure instanceof RejectedExecutionException refusal ? refused(refusal) : failure));
         return result;
+    }
+
+    private CatalogUnavailable refused(RejectedExecutionException cause) {
+        return new CatalogUnavailable(
+                threads.isShutDown()
+                        ? "this node has closed its connections to the catalog"
+                        : "too many requests are waiting for the catalog",
+                cause);
     }
 
     CompletionStage<Done> change(Change change) {
@@ -188,7 +239,7 @@ final class Sql implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        threads.shutDown();
         connections.close();
     }
 }

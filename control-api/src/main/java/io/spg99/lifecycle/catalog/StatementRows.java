@@ -62,7 +62,7 @@ public final class StatementRows {
 
     CompletionStage<Done> add(String databaseId, List<StatementFigures> executed) {
         Instant now = clock.instant();
-        return sql.change(connection -> {
+        return sql.ofDatabase(databaseId).change(connection -> {
             update(connection, "SELECT pg_advisory_xact_lock(?, hashtext(?))", LOCK, databaseId);
             batch(
                     connection,
@@ -95,7 +95,8 @@ public final class StatementRows {
 
     /** @param ofPlatform whether to include the platform's own statements */
     public CompletionStage<List<Row>> totals(String databaseId, boolean ofPlatform, int limit) {
-        return sql.query(TOTALS, StatementRows::row, databaseId, ofPlatform, PlatformStatements.IN_STATISTICS, limit);
+        return sql.ofDatabase(databaseId)
+                .query(TOTALS, StatementRows::row, databaseId, ofPlatform, PlatformStatements.IN_STATISTICS, limit);
     }
 
     /** Widens a period to whole steps, and cuts off what is not kept and what has not happened yet. */
@@ -113,7 +114,7 @@ public final class StatementRows {
         Object[] values = {
             databaseId, period.since(), period.until(), ofPlatform, PlatformStatements.IN_STATISTICS, limit
         };
-        return sql.query(WITHIN, StatementRows::row, values);
+        return sql.ofDatabase(databaseId).query(WITHIN, StatementRows::row, values);
     }
 
     private static Row row(ResultSet row) throws SQLException {

@@ -43,7 +43,7 @@ public final class StoredDatabases {
 
     /** The stage fails with an {@link IllegalStateException} if the events cannot be read. */
     public CompletionStage<StoredDatabase> of(String databaseId) {
-        return sql.transaction(connection -> read(connection, serialization, databaseId));
+        return sql.ofDatabase(databaseId).transaction(connection -> read(connection, serialization, databaseId));
     }
 
     /**

@@ -51,7 +51,7 @@ public final class TableRestoreRows {
         LongOperation.State outcome = restore.state().equals(TableRestore.RUNNING)
                 ? LongOperation.State.RUNNING
                 : restore.result().isPresent() ? LongOperation.State.SUCCEEDED : LongOperation.State.FAILED;
-        return sql.update(WRITE, Json.write(restore), outcome.word(), databaseId);
+        return sql.ofDatabase(databaseId).update(WRITE, Json.write(restore), outcome.word(), databaseId);
     }
 
     /** Returns false if the restore was cancelled. Otherwise nobody can cancel it any more. */
@@ -62,7 +62,7 @@ public final class TableRestoreRows {
 
     /** @param silence a running restore counts as interrupted if it was not written for this long */
     public CompletionStage<Optional<TableRestore>> find(String databaseId, String id, Duration silence) {
-        return sql.first(READ, TableRestoreRows::read, silence.toSeconds(), id, databaseId);
+        return sql.ofDatabase(databaseId).first(READ, TableRestoreRows::read, silence.toSeconds(), id, databaseId);
     }
 
     private static TableRestore read(ResultSet row) throws SQLException {

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.gateway.wire.SqlError;
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.thread.Delay;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Clock;
@@ -144,13 +145,13 @@ final class TenantLogins {
     }
 
     /** Runs a transaction that can change the answer to a login. */
-    <T> CompletionStage<T> transaction(Sql.Work<T> work) {
-        return sql.transaction(work).whenComplete((done, failure) -> written(failure));
+    <T> CompletionStage<T> transaction(Sql queue, Sql.Work<T> work) {
+        return queue.transaction(work).whenComplete((done, failure) -> written(failure));
     }
 
     /** The same for a transaction without a result. */
-    CompletionStage<Done> change(Sql.Change change) {
-        return sql.change(change).whenComplete((done, failure) -> written(failure));
+    CompletionStage<Done> change(Sql queue, Sql.Change change) {
+        return queue.change(change).whenComplete((done, failure) -> written(failure));
     }
 
     /**
@@ -175,12 +176,14 @@ final class TenantLogins {
     }
 
     private CompletionStage<Optional<Tenant>> load(Login login) {
-        return sql.transaction(connection -> LoginQuery.run(connection, login.user(), login.database()));
+        return sql.of(new Requester(login.user(), login.database()))
+                .transaction(connection -> LoginQuery.run(connection, login.user(), login.database()));
     }
 
     /** Returns the error for a role whose password is right, if the tenant has the database and that lacks the role. */
     CompletionStage<Optional<SqlError>> whyNotIn(Tenant role, String database) {
-        return sql.first("""
+        return sql.ofTenant(role.owner())
+                .first("""
         SELECT true FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
         WHERE t.pg_user = ? AND d.name = ? AND d.state <> 'deleting'""", Queries.FLAG, role.owner(), database)
                 .thenApply(exists -> exists.map(any -> new SqlError(
@@ -200,7 +203,7 @@ final class TenantLogins {
         }
         Login login = new Login(user, found.id() + "/" + database);
         if (plainNames.add(login)) {
-            sql.update("""
+            sql.ofTenant(role.owner()).update("""
         INSERT INTO catalog.plain_name (role, database, tenant_id) SELECT ?, ?, id FROM catalog.tenant WHERE pg_user = ?
         ON CONFLICT DO NOTHING""", user, database, role.owner()).exceptionally(failure -> {
                 plainNames.remove(login);

@@ -83,17 +83,18 @@ public final class Tenants {
         String select = SELECT + (only.isPresent() ? " AND id = ?" : "");
         String page = select + " ORDER BY created_at, id LIMIT " + limit + " OFFSET " + offset;
         Object[] values = only.stream().toArray();
-        return sql.transaction(connection -> new Page<>(
-                query(connection, page, Tenants::tenant, values),
-                only.isPresent()
-                        ? query(connection, select, TEXT, values).size()
-                        : Tallies.amount(connection, Tallies.TENANTS)));
+        return sql.ofTenant(only.orElse(""))
+                .transaction(connection -> new Page<>(
+                        query(connection, page, Tenants::tenant, values),
+                        only.isPresent()
+                                ? query(connection, select, TEXT, values).size()
+                                : Tallies.amount(connection, Tallies.TENANTS)));
     }
 
     /** By name, or else by id. */
     public CompletionStage<Optional<Tenant>> find(String nameOrId) {
         String select = SELECT + " AND (name = ? OR id = ?) ORDER BY (name = ?) DESC LIMIT 1";
-        return sql.first(select, Tenants::tenant, nameOrId, nameOrId, nameOrId);
+        return sql.ofTenant(nameOrId).first(select, Tenants::tenant, nameOrId, nameOrId, nameOrId);
     }
 
     static Tenant tenant(ResultSet row) throws SQLException {
@@ -108,12 +109,13 @@ public final class Tenants {
     /** Returns the locale of new databases, by the ID of each of these tenants that has one. */
     public CompletionStage<Map<String, String>> locales(List<String> tenantIds) {
         String select = "SELECT tenant_id, locale FROM catalog.tenant_locale WHERE tenant_id = ANY (?)";
-        return sql.transaction(connection -> Queries.map(connection, select, row -> row.getString(2), tenantIds));
+        return sql.ofTenant(tenantIds.stream().findFirst().orElse(""))
+                .transaction(connection -> Queries.map(connection, select, row -> row.getString(2), tenantIds));
     }
 
     /** @param locale empty to leave the choice to the platform again */
     public CompletionStage<Done> setLocale(String tenantId, Optional<String> locale) {
-        return sql.change(connection -> {
+        return sql.ofTenant(tenantId).change(connection -> {
             lock(connection, tenantId);
             update(connection, "DELETE FROM catalog.tenant_locale WHERE tenant_id = ?", tenantId);
             if (locale.isPresent()) {
@@ -128,10 +130,11 @@ public final class Tenants {
 
     /** Empty if there is no such tenant. */
     public CompletionStage<Optional<Credentials>> credentials(String tenantId) {
-        return sql.first(
-                "SELECT pg_user, sealed_password FROM catalog.tenant WHERE id = ?",
-                row -> new Credentials(row.getString(1), masterKey.open(row.getBytes(2), tenantId)),
-                tenantId);
+        return sql.ofTenant(tenantId)
+                .first(
+                        "SELECT pg_user, sealed_password FROM catalog.tenant WHERE id = ?",
+                        row -> new Credentials(row.getString(1), masterKey.open(row.getBytes(2), tenantId)),
+                        tenantId);
     }
 
     /**
@@ -143,7 +146,7 @@ public final class Tenants {
     public CompletionStage<Optional<Credentials>> rotate(String tenantId) {
         String password = secrets.password();
         String rotate = "UPDATE catalog.tenant SET sealed_password = ?, verifier = ? WHERE id = ? RETURNING pg_user";
-        return logins.transaction(connection -> {
+        return logins.transaction(sql.ofTenant(tenantId), connection -> {
             Optional<ScramVerifier> before = verifier(connection, tenantId);
             if (before.isEmpty()) {
                 return Optional.empty();
@@ -168,7 +171,7 @@ public final class Tenants {
      * @return ids of the databases that must be deleted now
      */
     public CompletionStage<List<String>> delete(String tenantId, boolean cascade) {
-        return logins.transaction(connection -> {
+        return logins.transaction(sql.ofTenant(tenantId), connection -> {
             lock(connection, tenantId);
             List<String> databases = databases(connection, tenantId);
             if (!databases.isEmpty() && !cascade) {

@@ -234,9 +234,10 @@ public final class UsageRows {
      */
     public CompletionStage<Usage> read(Optional<String> tenantId, Instant from, Instant to) {
         String unit = Duration.between(from, to).compareTo(HOURS_SHOWN) > 0 ? "day" : "hour";
-        return sql.transaction(connection -> new Usage(
-                queryPlannedEachTime(connection, BY_DATABASE, UsageRows::ofDatabase, from, to, tenantId),
-                queryPlannedEachTime(connection, BY_TIME, UsageRows::ofTime, unit, from, to, tenantId)));
+        return sql.ofTenant(tenantId.orElse(""))
+                .transaction(connection -> new Usage(
+                        queryPlannedEachTime(connection, BY_DATABASE, UsageRows::ofDatabase, from, to, tenantId),
+                        queryPlannedEachTime(connection, BY_TIME, UsageRows::ofTime, unit, from, to, tenantId)));
     }
 
     private static OfDatabase ofDatabase(ResultSet row) throws SQLException {

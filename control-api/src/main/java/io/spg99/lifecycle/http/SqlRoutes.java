@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.operation.Refused;
@@ -163,13 +164,20 @@ final class SqlRoutes {
 
     /** The login of the tenant that the path names. If there is none, the request's body is discarded. */
     CompletionStage<SqlLogin> tenantLogin(ApiRequest request) {
-        Map<String, String> name = Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http");
+        Map<String, String> name = Map.of("application_name", applicationName(request));
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
                 .thenApply(found -> found.orElseThrow(Refused::noTenant))
                 .thenApply(owner -> new SqlLogin(owner.pgUser(), owner.password(), request.path("database"), name)
                         .with(clientOption(request.address())))
                 .exceptionallyCompose(failure -> refuse(request, failure));
+    }
+
+    private static String applicationName(ApiRequest request) {
+        if (request.header("Spg99-Wake").filter("background"::equals).isPresent()) {
+            return ClientOrigin.BACKGROUND_APPLICATION;
+        }
+        return request.fromConsole() ? "spg99_console" : "spg99_http";
     }
 
     /** Returns the startup option that names the request's client, so that the Gateway checks its address. */

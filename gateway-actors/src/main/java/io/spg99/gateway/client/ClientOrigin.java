@@ -10,6 +10,9 @@ import java.util.regex.Pattern;
  */
 public record ClientOrigin(String role, String address, String applicationName) {
 
+    /** The wake for a client with this {@code application_name} comes after those of customers. */
+    public static final String BACKGROUND_APPLICATION = "spg99 each";
+
     /** PostgreSQL keeps as many bytes of a name. */
     private static final int LONGEST = 63;
 
@@ -24,6 +27,10 @@ public record ClientOrigin(String role, String address, String applicationName) 
         return UNPRINTABLE
                 .matcher(text.substring(0, Math.min(text.length(), LONGEST)))
                 .replaceAll("?");
+    }
+
+    public boolean wakesInBackground() {
+        return applicationName.equals(BACKGROUND_APPLICATION);
     }
 
     /** Returns a phrase such as {@code role "web" from 10.0.0.7, application_name "cron"}. */

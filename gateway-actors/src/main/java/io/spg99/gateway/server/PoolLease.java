@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseHolder;
@@ -39,6 +40,9 @@ final class PoolLease {
     private final PoolActivity activity;
 
     private State state;
+
+    /** The database takes its wake for one in the background, and must be told if a customer joins. */
+    private boolean namedBackground;
     /** Present exactly in the state HELD. */
     private @Nullable Lease lease;
 
@@ -81,16 +85,21 @@ final class PoolLease {
         boolean onlyIfAwake = !waiting.wakesDatabase();
         if (state == State.NONE || (state == State.REQUESTED_IF_AWAKE && !onlyIfAwake)) {
             becomeRequested(onlyIfAwake);
-            // Not through the context, because a read session that waits for a replica wakes the writer too.
-            waiting.firstWaker()
-                    .ifPresent(client -> context.gateway()
-                            .registry()
-                            .tell(new GatewayRegistry.Waiting(context.databaseId(), client)));
+            namedBackground = false;
+            waiting.firstWaker().ifPresent(this::name);
             long waited = waiting.longestWaitNanos();
             Instant since = ClusterClock.now().minusNanos(waited);
             context.tell(
                     new GatewayRegistry.Checkout(context.databaseId(), holder, activity.counted(), onlyIfAwake, since));
+        } else if (namedBackground) {
+            waiting.firstWaker().filter(client -> !client.wakesInBackground()).ifPresent(this::name);
         }
+    }
+
+    private void name(ClientOrigin client) {
+        namedBackground = client.wakesInBackground();
+        // Not through the context, because a read session that waits for a replica wakes the writer too.
+        context.gateway().registry().tell(new GatewayRegistry.Waiting(context.databaseId(), client));
     }
 
     /** Gives the lease up because its writer takes no connection. The database confirms it or names another writer. */

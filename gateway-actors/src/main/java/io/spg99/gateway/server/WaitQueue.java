@@ -4,6 +4,7 @@ import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -142,13 +143,13 @@ final class WaitQueue {
         return waiting.stream().anyMatch(session -> session.status().wakesDatabase());
     }
 
-    /** Returns the first of the sessions for which a sleeping database must wake. */
+    /** Returns the first of the sessions for which a sleeping database must wake. Customers come first. */
     Optional<ClientOrigin> firstWaker() {
         return waiting.stream()
                 .map(PooledSession::status)
                 .filter(SessionStatus::wakesDatabase)
-                .findFirst()
-                .map(SessionStatus::origin);
+                .map(SessionStatus::origin)
+                .min(Comparator.comparing(ClientOrigin::wakesInBackground));
     }
 
     long longestWaitNanos() {

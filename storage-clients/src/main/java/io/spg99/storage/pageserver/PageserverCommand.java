@@ -37,6 +37,7 @@ public sealed interface PageserverCommand extends StorageMessage {
      *                read a {@link PageserverReply.Progress}
      * @param checkpoint where the writer's last checkpoint record begins, which may be after {@code end}. It is present
      *                if the writer follows a {@link SnapshotPlan}. Other writers make many checkpoints
+     * @param tenant the name of the database's tenant, because tenants take turns. An earlier release sends none
      */
     record Advance(
             TimelineBase base,
@@ -48,11 +49,27 @@ public sealed interface PageserverCommand extends StorageMessage {
             boolean booting,
             ActorRef<PageserverReply> replyTo,
             Optional<Lsn> snapshot,
-            Optional<Lsn> checkpoint)
+            Optional<Lsn> checkpoint,
+            Optional<String> tenant)
             implements PageserverCommand {
 
         public Advance {
             sources = List.copyOf(sources);
+        }
+
+        /** A released constructor, from before {@code tenant} was added. */
+        public Advance(
+                TimelineBase base,
+                String image,
+                WalHistory history,
+                Lsn end,
+                List<WalSource> sources,
+                boolean over,
+                boolean booting,
+                ActorRef<PageserverReply> replyTo,
+                Optional<Lsn> snapshot,
+                Optional<Lsn> checkpoint) {
+            this(base, image, history, end, sources, over, booting, replyTo, snapshot, checkpoint, Optional.empty());
         }
 
         /** For a writer that follows no plan. */

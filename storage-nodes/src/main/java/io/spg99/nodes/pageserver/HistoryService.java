@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.fair.FairPool;
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.HistoryClient;
@@ -9,6 +11,7 @@ import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Cancellable;
@@ -50,6 +53,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     /** {@link SharedReplays} lets only a few of them run PostgreSQL. The others mostly wait for the bucket. */
     private static final int SEALERS = 32;
 
+    /** One tenant cannot take these, because a seal keeps its thread while it waits for its replay. */
+    private static final int SEALERS_FOR_OTHERS = 16;
+
     private static final int PREPARERS = Math.max(4, Runtime.getRuntime().availableProcessors() / 2);
     private static final int READERS = 8;
     private static final int COLLECTORS = 2;
@@ -65,18 +71,20 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private static final Duration ABANDONED_AFTER = HistoryClient.ANSWER_TIME.multipliedBy(5);
 
     private final HistoryWork work;
-    private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
-    private final ThreadPoolExecutor sealers = threads("seal", SEALERS);
-    private final ThreadPoolExecutor trials = threads("trial", SEALERS);
-    private final ThreadPoolExecutor preparers = threads("prepare", PREPARERS);
-    private final PreparationQueues preparations = new PreparationQueues(preparers, PREPARERS / 2);
-    private final ThreadPoolExecutor readers = threads("history", READERS);
-    private final ThreadPoolExecutor collectors = threads("collect", COLLECTORS);
-    private final ThreadPoolExecutor sweeper = threads("sweep", 1);
+    private final FairPool archivers = threads("archive", ARCHIVERS);
+    private final FairPool sealers = threads("seal", SEALERS + SEALERS_FOR_OTHERS, SEALERS);
+    private final FairPool trials = threads("trial", SEALERS + SEALERS_FOR_OTHERS, SEALERS);
 
-    private final ThreadPoolExecutor inspectors = threads("verify", INSPECTORS);
+    /** A script can take minutes, so one tenant gets only half of these. */
+    private final FairPool preparers = threads("prepare", PREPARERS, PREPARERS / 2);
+
+    private final FairPool readers = threads("history", READERS);
+    private final FairPool collectors = threads("collect", COLLECTORS);
+    private final ThreadPoolExecutor sweeper = Blocking.pool(1, Duration.ofSeconds(30), MOST_WAITING, named("sweep"));
+
+    private final FairPool inspectors = threads("verify", INSPECTORS);
     /** One thread, so that the limit on the rate holds for the node. */
-    private final ThreadPoolExecutor scrubber = threads("scrub", 1);
+    private final FairPool scrubber = threads("scrub", 1);
 
     private final Cancellable sweeps;
 
@@ -100,12 +108,21 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         context.getSystem().receptionist().tell(Receptionist.register(HistoryClient.KEY, context.getSelf()));
     }
 
-    private static ThreadPoolExecutor threads(String name, int count) {
-        return Blocking.pool(
-                count,
-                Duration.ofSeconds(30),
-                MOST_WAITING,
-                Thread.ofPlatform().daemon().name(name).factory());
+    private static FairPool threads(String name, int count) {
+        return threads(name, count, count);
+    }
+
+    private static FairPool threads(String name, int count, int perTenant) {
+        return new FairPool(count, perTenant, MOST_WAITING, named(name));
+    }
+
+    private static ThreadFactory named(String name) {
+        return Thread.ofPlatform().daemon().name(name).factory();
+    }
+
+    /** For a command that names no tenant. */
+    private static Requester requesterOf(TimelineBase base) {
+        return Requester.of(base.timeline().value());
     }
 
     @Override
@@ -128,30 +145,40 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private CompletableFuture<HistoryAnswer> start(HistoryCommand command) {
         return switch (command) {
             case HistoryCommand.Archive archive ->
-                run(key("archive", archive.base().timeline(), archive.end()), archivers, () -> archive(archive));
+                run(
+                        key("archive", archive.base().timeline(), archive.end()),
+                        archivers,
+                        requesterOf(archive.base()),
+                        () -> archive(archive));
             case HistoryCommand.Seal seal -> startSeal(seal.request());
             case HistoryCommand.Collect collect ->
                 run(
                         key("collect", collect.base().timeline(), collect.keepFrom()),
                         collectors,
+                        requesterOf(collect.base()),
                         () -> new HistoryAnswer.Collected(work.collect(collect.base(), collect.keepFrom())));
             case HistoryCommand.Inspect inspect -> inspect(inspect.inspection());
             case HistoryCommand.ListCommits list ->
                 run(
                         key("list", list.base().timeline(), list.since(), list.before(), list.limit(), list.cutsAt()),
                         readers,
+                        requesterOf(list.base()),
                         () -> list(list));
         };
     }
 
     private CompletableFuture<HistoryAnswer> startSeal(SealRequest request) {
-        return run(key("seal", request.timeline()), threadsFor(request), () -> seal(request));
+        return run(
+                key("seal", request.timeline()),
+                threadsFor(request),
+                SharedReplays.requesterOf(request),
+                () -> seal(request));
     }
 
     /** A trial keeps its thread while it waits for its turn, which can take hours. */
-    private Executor threadsFor(SealRequest request) {
-        if (PreparationQueues.takes(request)) {
-            return preparations.of(request.owner().tenant());
+    private FairPool threadsFor(SealRequest request) {
+        if (SharedReplays.runsTenantCode(request)) {
+            return preparers;
         }
         return SharedReplays.isTrialOrRehearsal(request) ? trials : sealers;
     }
@@ -159,7 +186,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private CompletableFuture<HistoryAnswer> inspect(Inspection inspection) {
         String key = key(inspection.mode(), inspection.owner().databaseId());
         lastAsked.put(key, System.nanoTime());
-        return run(key, inspection.mode() == Inspection.Mode.SCRUB ? scrubber : inspectors, () -> {
+        Requester requester =
+                new Requester(inspection.owner().tenant(), inspection.owner().databaseId());
+        return run(key, inspection.mode() == Inspection.Mode.SCRUB ? scrubber : inspectors, requester, () -> {
             try {
                 return WatchedWork.<HistoryAnswer>run(
                                 () -> isAbandoned(key), () -> new HistoryAnswer.Inspected(work.inspect(inspection)))
@@ -180,12 +209,14 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     }
 
     /** Starts the work unless it is running. The result never fails. */
-    private CompletableFuture<HistoryAnswer> run(String key, Executor threads, Callable<HistoryAnswer> task) {
+    private CompletableFuture<HistoryAnswer> run(
+            String key, FairPool threads, Requester requester, Callable<HistoryAnswer> task) {
         CompletableFuture<HistoryAnswer> known = running.get(key);
         if (known != null) {
             return known;
         }
-        CompletableFuture<HistoryAnswer> result = Blocking.run(threads, task).exceptionally(HistoryService::failed);
+        CompletableFuture<HistoryAnswer> result =
+                threads.submit(requester, task).exceptionally(HistoryService::failed);
         running.put(key, result);
         return result.whenComplete((answer, failure) -> running.remove(key, result));
     }
@@ -245,8 +276,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private Behavior<HistoryCommand> onPostStop() {
         sweeps.cancel();
-        List.of(archivers, sealers, trials, preparers, readers, collectors, sweeper, inspectors, scrubber)
-                .forEach(ThreadPoolExecutor::shutdownNow);
+        List.of(archivers, sealers, trials, preparers, readers, collectors, inspectors, scrubber)
+                .forEach(FairPool::shutDown);
+        sweeper.shutdownNow();
         return this;
     }
 }

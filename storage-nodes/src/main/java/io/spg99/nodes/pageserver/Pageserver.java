@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.timeline.TimelineActors;
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
@@ -97,7 +98,8 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
             case PageserverCommand.Advance advance -> forward(advance);
             case PageserverCommand.Forget forget -> {
                 if (!timelines.has(forget.timeline())) {
-                    workers.forShort().execute(() -> maker.forget(forget.timeline()));
+                    workers.forShort()
+                            .execute(Requester.of(forget.timeline().value()), () -> maker.forget(forget.timeline()));
                     forget.replyTo().tell(new PageserverReply.Forgotten(forget.timeline()));
                 } else {
                     forward(forget);

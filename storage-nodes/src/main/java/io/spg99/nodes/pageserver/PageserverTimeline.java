@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
@@ -392,12 +393,18 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                 pool.watch(() -> new RedoProgress.Server(maker.serverCpu(timeline), maker.fetchedBlocks(timeline)));
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> watch.call(() -> maker.advance(job)));
         working = Optional.of(new Working(run, watch, from, job.end()));
-        pool.execute(run);
+        pool.execute(requester(), run);
         getContext()
                 .pipeToSelf(
                         run.result(),
                         (result, failure) ->
                                 failure == null ? new Done(job.end(), result) : new Failed(describe(failure)));
+    }
+
+    /** An earlier release names no tenant, so each of its timelines counts as one. */
+    private Requester requester() {
+        return new Requester(
+                latest.flatMap(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
     }
 
     /** The database knows the snapshots from before this actor's start, and those of other Pageservers. */
@@ -413,7 +420,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         RedoRun<Boolean> run = new RedoRun<>(() -> maker.collect(timeline));
         collecting = Optional.of(run);
-        workers.forLong().execute(run);
+        workers.forLong().execute(requester(), run);
         getContext()
                 .pipeToSelf(
                         run.result(),
@@ -548,7 +555,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (working.isPresent() || collecting.isPresent()) {
             return this;
         }
-        workers.forShort().execute(() -> maker.forget(timeline));
+        workers.forShort().execute(requester(), () -> maker.forget(timeline));
         forgetting.ifPresent(asker -> asker.tell(new PageserverReply.Forgotten(timeline)));
         return Behaviors.stopped();
     }

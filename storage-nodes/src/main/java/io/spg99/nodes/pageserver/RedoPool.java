@@ -1,39 +1,57 @@
 package io.spg99.nodes.pageserver;
 
-import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.fair.FairPool;
+import io.spg99.storage.fair.Requester;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Runs a Pageserver's work in the order of its arrival, and watches the progress of snapshots. Thread-safe. */
-final class RedoPool implements Executor {
+/** Runs a Pageserver's work in turns by tenant, and watches the progress of snapshots. Thread-safe. */
+final class RedoPool {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RedoPool.class);
 
     /** Timelines that wait for a worker; each of them at most once. */
     private static final int MOST_WAITING = 100_000;
 
-    private final ThreadPoolExecutor threads;
+    private final FairPool threads;
     private final Set<Watch> running = ConcurrentHashMap.newKeySet();
 
     RedoPool(int workers) {
-        this.threads = Blocking.pool(workers, Duration.ofSeconds(30), MOST_WAITING, Pageserver.background("redo"));
+        this.threads = new FairPool(workers, workers, MOST_WAITING, Pageserver.background("redo"));
     }
 
-    @Override
-    public void execute(Runnable work) {
-        threads.execute(work);
+    /** A run for which the queue has no room fails, and its timeline tries again later. */
+    void execute(Requester requester, RedoRun<?> run) {
+        CompletableFuture<?> unused = threads.submit(requester, Executors.callable(run))
+                .exceptionally(refused -> {
+                    run.cancel();
+                    return refused;
+                });
+    }
+
+    /** For a cleanup, whose end nobody awaits. */
+    void execute(Requester requester, Runnable work) {
+        CompletableFuture<?> unused = threads.submit(requester, Executors.callable(work))
+                .exceptionally(failure -> {
+                    LOG.warn("a worker could not clean up after a timeline", failure);
+                    return failure;
+                });
     }
 
     boolean hasIdleWorker() {
-        return threads.getActiveCount() + threads.getQueue().size() < threads.getMaximumPoolSize();
+        return threads.hasIdleThread();
     }
 
     void shutDown() {
-        threads.shutdownNow();
+        threads.shutDown();
     }
 
     /** @param server returns what the snapshot's PostgreSQL server has done so far; it may block briefly */

@@ -148,7 +148,7 @@ public final class Sealer {
         PhaseTimes times = new PhaseTimes();
         try (SealThreads beside = new SealThreads()) {
             Sealed sealed = new SealProtocol(objects, collector, archive, beside, random, request)
-                    .suspecting(check)
+                    .suspecting(check.inTurnOf(SharedReplays.requesterOf(request)))
                     .run(replays.of(
                             request,
                             new SealReplay(replayer, objects, store, archive, clock, request, times, preparer)));

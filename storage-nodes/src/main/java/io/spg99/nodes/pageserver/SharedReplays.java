@@ -1,6 +1,8 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.fair.FairPermits;
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
@@ -17,13 +19,11 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -66,19 +66,19 @@ final class SharedReplays {
         private final AtomicInteger requests = new AtomicInteger();
 
         /** Held during a replay, so that the other requests wait for its result. It guards the template. */
-        private final Semaphore turn = new Semaphore(1, true);
+        private final FairPermits turn = new FairPermits(1);
 
         private Optional<Template> template = Optional.empty();
     }
 
     private final ObjectStore objects;
-    private final Semaphore servers = new Semaphore(SERVERS_OF_A_KIND, true);
+    private final FairPermits servers = new FairPermits(SERVERS_OF_A_KIND);
 
     /** A move to another build can rebuild indexes for minutes, which must delay no branch. */
-    private final Semaphore moves = new Semaphore(SERVERS_OF_A_KIND, true);
+    private final FairPermits moves = new FairPermits(SERVERS_OF_A_KIND);
 
     /** Trials and rehearsals take as long, and must not delay a move, whose database is closed. */
-    private final Semaphore trials = new Semaphore(SERVERS_OF_A_KIND, true);
+    private final FairPermits trials = new FairPermits(SERVERS_OF_A_KIND);
 
     /** The least recently used one first. Guarded by this. */
     private final SequencedMap<Key, Moment> moments = new LinkedHashMap<>(16, 0.75f, true);
@@ -90,21 +90,34 @@ final class SharedReplays {
     /** Returns the replay step of one seal. */
     SealProtocol.Replay of(SealRequest request, SealReplay replay) {
         Supplier<String> ownName = request.owner()::name;
-        if (PreparationQueues.takes(request)) {
-            // PreparationQueues limits these, so that a tenant's slow script delays no other seal.
+        if (runsTenantCode(request)) {
+            // The threads of HistoryService limit these, so that a tenant's slow script delays no other seal.
             return (start, wal) -> replay.run(start, wal, ownName).origin();
         }
         return isPlainBranch(request)
-                ? (start, wal) -> new Attempt(moment(key(request, start, wal)), replay, ownName.get(), start, wal).run()
-                : (start, wal) -> with(permitsFor(request), () -> replay.run(start, wal, ownName))
+                ? (start, wal) -> new Attempt(moment(key(request, start, wal)), replay, request, start, wal).run()
+                : (start, wal) -> permitsFor(request)
+                        .with(requesterOf(request), () -> replay.run(start, wal, ownName))
                         .origin();
     }
 
-    private Semaphore permitsFor(SealRequest request) {
+    private FairPermits permitsFor(SealRequest request) {
         if (request.build().isEmpty()) {
             return servers;
         }
         return isTrialOrRehearsal(request) ? trials : moves;
+    }
+
+    /** The branches of one parent count as one database. */
+    static Requester requesterOf(SealRequest request) {
+        return new Requester(
+                request.owner().tenant(), request.source().timeline().value());
+    }
+
+    /** Whether the seal is a branch that runs a tenant's code: a script, or the functions of indexes on another build. */
+    static boolean runsTenantCode(SealRequest request) {
+        return request.prepare().isPresent()
+                || (request.build().isPresent() && request.contents().isBranch());
     }
 
     static boolean isTrialOrRehearsal(SealRequest request) {
@@ -143,42 +156,30 @@ final class SharedReplays {
         return moment;
     }
 
-    private static <T> T with(Semaphore permits, IoSupplier<T> work) throws IOException {
-        try {
-            permits.acquire();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the seal was interrupted while it waited for a replay");
-        }
-        try {
-            return work.get();
-        } finally {
-            permits.release();
-        }
-    }
-
     /** One seal's way to its result. For one thread. */
     private final class Attempt {
 
         private final Moment moment;
         private final SealReplay replay;
         private final String ownName;
+        private final Requester requester;
         private final Optional<Manifest> start;
         private final WalArchive.End wal;
 
         private Optional<Template> unusable = Optional.empty();
 
-        Attempt(Moment moment, SealReplay replay, String ownName, Optional<Manifest> start, WalArchive.End wal) {
+        Attempt(Moment moment, SealReplay replay, SealRequest request, Optional<Manifest> start, WalArchive.End wal) {
             this.moment = moment;
             this.replay = replay;
-            this.ownName = ownName;
+            this.ownName = request.owner().name();
+            this.requester = requesterOf(request);
             this.start = start;
             this.wal = wal;
         }
 
         Origin run() throws IOException {
             // A copy is made after the turn has ended, so that many run at once.
-            IoSupplier<Origin> rest = with(moment.turn, () -> {
+            IoSupplier<Origin> rest = moment.turn.with(requester, () -> {
                 Optional<Template> found =
                         moment.template.filter(template -> template.result().isRightFor(wal));
                 if (found.isPresent() && !found.equals(unusable)) {
@@ -193,7 +194,7 @@ final class SharedReplays {
         /** A result that others copy cannot have this branch's name. Each branch's first writer then renames it. */
         private Origin replay() throws IOException {
             Supplier<String> name = () -> moment.requests.get() > 1 ? AgentSession.UNNAMED_DATABASE : ownName;
-            SealReplay.Result result = with(servers, () -> replay.run(start, wal, name));
+            SealReplay.Result result = servers.with(requester, () -> replay.run(start, wal, name));
             if (result.databaseName().equals(AgentSession.UNNAMED_DATABASE)) {
                 moment.template = Optional.of(new Template(
                         result, new SnapshotCopy(objects, result.origin().first())));

@@ -1,12 +1,13 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.fair.FairPermits;
+import io.spg99.storage.fair.Requester;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -14,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 
 /**
  * Looks for damage in the newest objects of a snapshot, which no scrub may have read yet. It takes one round trip, so a
@@ -30,7 +30,7 @@ public final class NewestObjectsCheck implements SnapshotDamage.Suspects {
     private final ObjectStore objects;
 
     /** It bounds the memory of many seals at once. */
-    private final Semaphore checks = new Semaphore(2, true);
+    private final FairPermits checks = new FairPermits(2);
 
     public NewestObjectsCheck(ObjectStore objects) {
         this.objects = objects;
@@ -38,17 +38,12 @@ public final class NewestObjectsCheck implements SnapshotDamage.Suspects {
 
     @Override
     public Set<String> in(Manifest manifest) throws IOException {
-        try {
-            checks.acquire();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the check of a snapshot's objects was interrupted");
-        }
-        try {
-            return check(manifest, ranges(manifest));
-        } finally {
-            checks.release();
-        }
+        return inTurnOf(Requester.of(manifest.timeline().value())).in(manifest);
+    }
+
+    /** Returns the same check for a caller that knows the tenant. */
+    public SnapshotDamage.Suspects inTurnOf(Requester requester) {
+        return manifest -> checks.with(requester, () -> check(manifest, ranges(manifest)));
     }
 
     /** An earlier snapshot cannot do without an object of another timeline, so those are left out. */

@@ -263,7 +263,7 @@ public final class JobScheduler {
             wake.withdraw();
             events.onObstacle(database.spec(), "the database may not wake: " + exhausted.get());
             time.saveObstacle(Optional.of(JobObstacle.QUOTA));
-        } else if (wake.begin(since)) {
+        } else if (wake.begin(database.spec().tenant(), since)) {
             due = Optional.empty();
             demand.markOnlyJobs();
             actor.tellSelf(InternalMessage.Wake.INSTANCE);

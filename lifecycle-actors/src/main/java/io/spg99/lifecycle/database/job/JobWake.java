@@ -33,11 +33,11 @@ final class JobWake {
     }
 
     /** Joins the queue, and returns true if the wake may begin now. Otherwise {@link Timer#JOB_WAKE} follows. */
-    boolean begin(Instant dueAt) {
+    boolean begin(String tenant, Instant dueAt) {
         if (ticket.isEmpty()) {
             ActorRef<Database.Command> self = actor.context().getSelf();
-            ticket =
-                    Optional.of(node.wakes().join(dueAt, () -> self.tell(new InternalMessage.Elapsed(Timer.JOB_WAKE))));
+            ticket = Optional.of(
+                    node.wakes().join(tenant, dueAt, () -> self.tell(new InternalMessage.Elapsed(Timer.JOB_WAKE))));
         }
         if (begun || !ticket.orElseThrow().isAdmitted()) {
             return false;

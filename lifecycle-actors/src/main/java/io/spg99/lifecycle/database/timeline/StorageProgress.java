@@ -333,7 +333,8 @@ public final class StorageProgress {
                 database.lifecycle() == Lifecycle.BOOTING,
                 pageserverReplies,
                 Optional.of(snapshotEnd(database)),
-                plannedCheckpoint(database))));
+                plannedCheckpoint(database),
+                Optional.of(database.spec().tenant()))));
         told = owner;
         actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }

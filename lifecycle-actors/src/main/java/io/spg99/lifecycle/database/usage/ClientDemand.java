@@ -23,6 +23,12 @@ import org.apache.pekko.Done;
 /** Tracks whether clients, subscriptions or scheduled jobs want a database's writer, and passes lease commands on to the pools. */
 public final class ClientDemand {
 
+    private enum Waiters {
+        UNKNOWN,
+        ONLY_BACKGROUND,
+        CUSTOMER
+    }
+
     private final DatabaseContext actor;
     private final Computes computes;
     private final PoolsChild pools;
@@ -38,6 +44,9 @@ public final class ClientDemand {
 
     /** The last client that has asked for a writer while none was running or starting. */
     private Optional<ClientOrigin> waitingClient = Optional.empty();
+
+    /** Who waits for the current wake. */
+    private Waiters waiters = Waiters.UNKNOWN;
 
     /** A writer was wanted at a time when none could be started. */
     private boolean wakeDeferred;
@@ -103,6 +112,23 @@ public final class ClientDemand {
     public void onClientWaits(Existing database, ClientOrigin client) {
         if (database.lifecycle() != Lifecycle.READY && database.lifecycle() != Lifecycle.BOOTING) {
             waitingClient = Optional.of(client);
+        }
+        if (!client.wakesInBackground()) {
+            onCustomerWaits(database);
+        } else if (waiters == Waiters.UNKNOWN && database.lifecycle() != Lifecycle.READY) {
+            waiters = Waiters.ONLY_BACKGROUND;
+        }
+    }
+
+    /** A background wake that has begun already becomes that of a customer. */
+    public void onCustomerWaits(Existing database) {
+        if (waiters == Waiters.CUSTOMER || database.lifecycle() == Lifecycle.READY) {
+            return;
+        }
+        waiters = Waiters.CUSTOMER;
+        if (database.lifecycle() == Lifecycle.BOOTING
+                && actor.services().relocation().knowsProbes(actor.id(), database.generation())) {
+            computes.tellWriter(GenerationCommand.CustomerWaits.INSTANCE);
         }
     }
 
@@ -267,7 +293,8 @@ public final class ClientDemand {
         if (replacing) {
             return Optional.of(GenerationSpec.FIRST);
         }
-        return wantedSince.isEmpty() && isOnlyForJobs() ? Optional.of(GenerationSpec.FOR_JOBS) : wantedSince;
+        boolean inBackground = waiters == Waiters.ONLY_BACKGROUND || (wantedSince.isEmpty() && isOnlyForJobs());
+        return inBackground ? Optional.of(GenerationSpec.FOR_JOBS) : wantedSince;
     }
 
     /** A wake on request has no client that says since when it waits. */
@@ -276,6 +303,7 @@ public final class ClientDemand {
     }
 
     public void clearWantedSince() {
+        waiters = Waiters.UNKNOWN;
         wantedSince = Optional.empty();
         replacing = false;
     }

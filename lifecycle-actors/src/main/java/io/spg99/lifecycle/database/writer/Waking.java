@@ -40,6 +40,7 @@ public record Waking(
     /** @param subscribed whether the reason is an enabled subscription */
     public Step.Go onStart(Existing database, boolean subscribed, ActorRef<DatabaseReply> replyTo) {
         demand.clearOnlyJobs();
+        demand.onCustomerWaits(database);
         // A writer that is ready reports for itself, and its word may be newer.
         if (subscribed && database.lifecycle() != Lifecycle.READY) {
             demand.expectSubscribed();

@@ -1,0 +1,48 @@
+package io.spg99.storage.fair;
+
+import io.spg99.storage.thread.IoSupplier;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.concurrent.CountDownLatch;
+
+/** Limits how many threads do some work at once, and admits them in the order of a {@link FairQueue}. */
+public final class FairPermits {
+
+    private final FairQueue<CountDownLatch> queue = new FairQueue<>();
+    private final int permits;
+
+    public FairPermits(int permits) {
+        this.permits = permits;
+    }
+
+    /** Waits for the requester's turn, and then does the work on this thread. An interrupt ends the wait. */
+    public <T> T with(Requester requester, IoSupplier<T> work) throws IOException {
+        FairQueue<CountDownLatch>.Entry entry = join(requester);
+        try {
+            entry.item().await();
+            return work.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the work was interrupted while it waited for its turn");
+        } finally {
+            leave(entry);
+        }
+    }
+
+    private synchronized FairQueue<CountDownLatch>.Entry join(Requester requester) {
+        FairQueue<CountDownLatch>.Entry entry = queue.add(requester, new CountDownLatch(1));
+        admitNext();
+        return entry;
+    }
+
+    private synchronized void leave(FairQueue<CountDownLatch>.Entry entry) {
+        entry.remove();
+        admitNext();
+    }
+
+    private void admitNext() {
+        if (queue.running() < permits) {
+            queue.next().ifPresent(next -> next.item().countDown());
+        }
+    }
+}

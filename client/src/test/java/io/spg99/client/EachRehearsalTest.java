@@ -97,6 +97,7 @@ class EachRehearsalTest extends EachFixture {
                         "JDBC_DATABASE_URL=jdbc:postgresql://127.0.0.1:1/" + branch
                                 + "?user=tnt_a&password=branch%2Fpassword&sslmode=require",
                         "PGHOST=127.0.0.1",
+                        "PGAPPNAME=spg99 each",
                         "PGPORT=1",
                         "PGUSER=tnt_a",
                         "PGPASSWORD=" + FakeCustomers.BRANCH_PASSWORD,

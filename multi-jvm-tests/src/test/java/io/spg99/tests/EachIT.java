@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Cli.Outcome;
 import io.spg99.tests.process.DevProcess;
@@ -71,6 +72,25 @@ class EachIT {
         Outcome write = query("crm", "COMMIT; BEGIN READ WRITE; DELETE FROM item; COMMIT");
         assertTrue(write.err().contains("read-only"), write.err());
         assertEquals("7", shop.query("crm", "SELECT id FROM item"));
+    }
+
+    @Test
+    void theWakesOfAQueryAndOfAProgramAreInTheBackground() throws Exception {
+        shop.put("asked", "{}");
+        shop.put("run", "{}");
+
+        query("asked", "SELECT 1").good();
+        cli.run("each", shop.name() + "/run", "--yes", "--", "true").good();
+
+        for (String database : List.of("asked", "run")) {
+            Awaitility.await().untilAsserted(() -> {
+                String events = dev.api()
+                        .get("/v2/activity?database=" + shop.name() + "/" + database)
+                        .body()
+                        .toString();
+                assertTrue(events.contains("application_name \\\"" + ClientOrigin.BACKGROUND_APPLICATION), events);
+            });
+        }
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -148,5 +149,25 @@ class ComputeGenerationTest {
         assertTrue(one.configured().phases().containsKey("line"));
         assertTrue(node.startQueue().join(Instant.EPOCH, () -> {}).isAdmitted(), "its place is free again");
         assertTrue(one.stop().orderly());
+    }
+
+    @Test
+    void givenAQueuedBackgroundWake_whenACustomerWaitsForIt_thenItComesBeforeLaterWakes() throws Exception {
+        TestDatabase database = new TestDatabase(KIT);
+        database.settings = database.settings.withStartsAtOnce(1);
+        database.wantedSince = Optional.of(GenerationSpec.FOR_JOBS);
+        ComputeNode node = database.node();
+        StartQueue.Ticket taken = node.startQueue().join(Instant.EPOCH, () -> {});
+        TestDatabase.Run run = database.start(2, node);
+        run.owner.expectMessage(new GenerationEvent.InLine(2));
+        assertFalse(node.hasWaitingStarts());
+
+        run.actor.tell(GenerationCommand.CustomerWaits.INSTANCE);
+
+        await().until(node::hasWaitingStarts);
+        node.startQueue().join("later", node.clock().instant(), () -> {});
+        taken.release();
+        run.configured();
+        assertTrue(run.stop().orderly());
     }
 }

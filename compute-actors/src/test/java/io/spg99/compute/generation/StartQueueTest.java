@@ -1,5 +1,8 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.generation.StartQueue.Kind.BACKGROUND;
+import static io.spg99.compute.generation.StartQueue.Kind.CUSTOMER;
+import static io.spg99.compute.generation.StartQueue.Kind.LOST_WRITER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,11 +11,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class StartQueueTest {
 
     private final List<String> called = new ArrayList<>();
+    private Instant now = Instant.EPOCH;
+    private final StartQueue ofFour = new StartQueue(4, () -> now);
+
+    private StartQueue.Ticket join(String tenant, StartQueue.Kind kind) {
+        return ofFour.join(tenant, kind, now, () -> called.add(tenant));
+    }
+
+    private List<StartQueue.Ticket> join(String tenant, StartQueue.Kind kind, int count) {
+        return Stream.generate(() -> join(tenant, kind)).limit(count).toList();
+    }
+
+    private static long admitted(List<StartQueue.Ticket> tickets) {
+        return tickets.stream().filter(StartQueue.Ticket::isAdmitted).count();
+    }
 
     private StartQueue.Ticket join(StartQueue queue, String name) {
         return queue.join(Instant.EPOCH, () -> called.add(name));
@@ -100,5 +118,78 @@ class StartQueueTest {
     @Test
     void givenNoPlaceAtAll_thenThatIsRefused() {
         assertThrows(IllegalArgumentException.class, () -> new StartQueue(0));
+    }
+
+    @Test
+    void givenABurst_thenLostWritersComeFirst_thenOtherTenants_andBackgroundWakesLast() {
+        List<StartQueue.Ticket> burst = join("loud", CUSTOMER, 5);
+        join("each", BACKGROUND);
+        join("quiet", CUSTOMER);
+        join("lost", LOST_WRITER);
+
+        burst.subList(0, 4).forEach(StartQueue.Ticket::release);
+
+        assertEquals(List.of("lost", "quiet", "loud", "each"), called);
+    }
+
+    @Test
+    void givenBurstsAndNobodyElse_thenTheyTakeAllSlots() {
+        ofFour.noteUse("gone");
+        now = now.plus(StartQueue.RECENT);
+        ofFour.noteUse("loud");
+        ofFour.noteUse("louder");
+        List<StartQueue.Ticket> burst = join("loud", CUSTOMER, 20);
+        List<StartQueue.Ticket> other = join("louder", CUSTOMER, 20);
+
+        burst.subList(0, 2).forEach(StartQueue.Ticket::release);
+
+        assertEquals(List.of(2L, 2L), List.of(admitted(burst), admitted(other)));
+        assertFalse(other.getFirst().givesWay());
+    }
+
+    @Test
+    void givenADatabaseInUse_thenABurstTakesHalfOfTheSlots_untilItHasWaitedForLong() {
+        ofFour.noteUse("quiet");
+        List<StartQueue.Ticket> burst = join("loud", CUSTOMER, 20);
+        burst.subList(0, 4).forEach(StartQueue.Ticket::release);
+        assertEquals(2, admitted(burst));
+        assertTrue(burst.get(4).givesWay());
+
+        StartQueue.Ticket wake = join("quiet", CUSTOMER);
+        assertTrue(wake.isAdmitted());
+        assertFalse(wake.isBulk());
+        wake.release();
+
+        now = now.plus(StartQueue.PATIENCE);
+        ofFour.noteUse("quiet");
+        burst.get(4).release();
+        assertEquals(3, admitted(burst));
+        assertFalse(burst.get(5).givesWay());
+    }
+
+    @Test
+    void givenACustomerOfTheSameTenant_thenBackgroundWakesTakeHalfOfTheSlots_unlessOneIsRaised() {
+        ofFour.noteUse("shop");
+        List<StartQueue.Ticket> each = join("shop", BACKGROUND, 8);
+        assertEquals(2, admitted(each));
+        assertFalse(ofFour.hasUrgentWaiters());
+
+        each.getLast().raise();
+
+        assertTrue(each.getLast().isAdmitted());
+        assertEquals(List.of("shop"), called);
+    }
+
+    @Test
+    void givenCustomersThatAlwaysWait_thenABackgroundWakeGetsItsTurnInTheEnd() {
+        List<StartQueue.Ticket> burst = join("loud", CUSTOMER, 20);
+        StartQueue.Ticket job = join("jobs", BACKGROUND);
+        burst.get(0).release();
+        assertFalse(job.isAdmitted());
+
+        now = now.plus(StartQueue.PATIENCE);
+        burst.get(1).release();
+
+        assertTrue(job.isAdmitted());
     }
 }

@@ -972,6 +972,30 @@ class CatalogTest {
     }
 
     @Test
+    void givenATenantThatFillsTheQueue_thenOnlyItsOwnRequestsAreRefused() throws SQLException {
+        Tenant quiet = get(catalog.tenants().create("quiet")).tenant();
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            statement.execute("BEGIN; LOCK catalog.database");
+            List<CompletionStage<?>> loud = new ArrayList<>();
+            for (int i = 0; i < 1100; i++) {
+                loud.add(catalog.databases().find("loud", "app"));
+            }
+            assertInstanceOf(CatalogUnavailable.class, failure(loud.getLast()));
+
+            List<CompletionStage<?>> others = List.of(
+                    catalog.directory().find(quiet.pgUser(), "app"),
+                    catalog.apiKeys().find("a key"),
+                    catalog.tenants().find("quiet"),
+                    catalog.databases().find(quiet.id(), "app"),
+                    catalog.databases().loginsOf("a database"));
+            statement.execute("COMMIT");
+
+            others.forEach(answer -> get(answer));
+        }
+    }
+
+    @Test
     void givenAClosedCatalog_whenAsked_thenUnavailable() {
         catalog.close();
         assertInstanceOf(CatalogUnavailable.class, failure(catalog.ping()));

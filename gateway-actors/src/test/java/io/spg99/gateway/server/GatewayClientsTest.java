@@ -21,12 +21,15 @@ import io.spg99.gateway.lease.LeaseEvent;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -42,7 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class GatewayClientsTest {
 
     private GatewayFixture gateway;
-    private final List<Connection> open = new ArrayList<>();
+    private final List<Connection> open = new CopyOnWriteArrayList<>();
 
     @BeforeEach
     void start(TestPostgres postgres) throws Exception {
@@ -189,5 +192,22 @@ class GatewayClientsTest {
         connect("nightly");
 
         assertEquals(List.of(new ClientOrigin(TestPostgres.USER, "127.0.0.1", "nightly")), gateway.databases.named);
+    }
+
+    @Test
+    void givenAWakeForEach_whenACustomerWaitsToo_thenTheDatabaseLearnsThat() throws Exception {
+        gateway.databases.asleep();
+        try (ExecutorService clients = Executors.newCachedThreadPool()) {
+            Future<Connection> each = clients.submit(() -> connect(ClientOrigin.BACKGROUND_APPLICATION));
+            Awaitility.await().until(() -> gateway.databases.named.size() == 1);
+
+            Future<Connection> customer = clients.submit(() -> connect("shop"));
+
+            Awaitility.await().until(() -> gateway.databases.named.size() == 2);
+            assertEquals("shop", gateway.databases.named.getLast().applicationName());
+            gateway.databases.awake();
+            each.get(HANG_SECONDS, TimeUnit.SECONDS);
+            customer.get(HANG_SECONDS, TimeUnit.SECONDS);
+        }
     }
 }

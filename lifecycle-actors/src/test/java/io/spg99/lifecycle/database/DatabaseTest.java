@@ -8,6 +8,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
@@ -277,6 +278,22 @@ class DatabaseTest {
         world.demand(since);
         world.boot(2);
         assertEquals(since, world.started.getLast().wantedSince());
+    }
+
+    @Test
+    void givenAWakeForEach_thenItIsInTheBackgroundUntilACustomerWaits() {
+        world.create();
+        world.knowsProbes.set(true);
+        world.database.tell(new Database.ClientWaits(new ClientOrigin("web", "10.0.0.7", "spg99 each")));
+        world.demand(Optional.of(Samples.AT));
+        world.prepared(world.expectPrepare(2));
+        Awaitility.await().until(() -> !world.started.isEmpty());
+        assertEquals(
+                Optional.of(GenerationSpec.FOR_JOBS), world.started.getLast().wantedSince());
+
+        world.database.tell(new Database.ClientWaits(new ClientOrigin("web", "10.0.0.8", "shop")));
+
+        world.generation.expectMessage(GenerationCommand.CustomerWaits.INSTANCE);
     }
 
     @Test

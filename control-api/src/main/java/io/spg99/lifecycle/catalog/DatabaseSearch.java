@@ -79,9 +79,10 @@ public final class DatabaseSearch {
     }
 
     public CompletionStage<Found> find(Question question) {
-        return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> new Found(
-                rows(connection, question, wanted(question), question.limit(), question.offset()),
-                states(connection, question)));
+        return sql.ofTenant(question.tenantId().orElse(""))
+                .transaction(connection -> new Found(
+                        rows(connection, question, wanted(question), question.limit(), question.offset()),
+                        states(connection, question)));
     }
 
     /** For an order that only the awake databases know. It reads no more sleeping ones than a page has. */

@@ -14,7 +14,12 @@ final class Admission {
     /** A generation that has much WAL to replay, or waits for a quorum, delays others for at most this long. */
     private static final Duration HOLD_LIMIT = Duration.ofSeconds(2);
 
-    private static final int PAUSE_PER_START = 2;
+    /** In multiples of the start's own time. The last clients of a burst must not reach their time limit. */
+    private static final int PAUSE_IN_BURST = 2;
+
+    /** A background wake is soon followed by a stop and a snapshot, and no customer waits for the next one. */
+    private static final int PAUSE_IN_BACKGROUND = 6;
+
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
 
     /** A server that has run for this long is no longer part of the burst or the background work that has started it. */
@@ -94,7 +99,8 @@ final class Admission {
      */
     void onAccepting() {
         if (ticket.filter(held -> held.isAdmitted() && held.givesWay()).isPresent()) {
-            Duration pause = Duration.between(admittedAt, context.now()).abs().multipliedBy(PAUSE_PER_START);
+            int factor = kind == StartQueue.Kind.BACKGROUND ? PAUSE_IN_BACKGROUND : PAUSE_IN_BURST;
+            Duration pause = Duration.between(admittedAt, context.now()).abs().multipliedBy(factor);
             context.timers().startSingleTimer(Timer.RELEASE_TICKET, Collections.min(List.of(pause, LONGEST_PAUSE)));
         } else {
             release();

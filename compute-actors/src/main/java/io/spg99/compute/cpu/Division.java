@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
  * Decides the limits of the servers that are in use on one node. All amounts are CPUs.
  *
  * <p>A light server is never limited. It needs little CPU time, but needs it at once, so the others leave some CPUs idle
- * for it. They get the larger of two shares: one of what is left beside the machine's other work, and one of nearly the
- * whole machine, up to their size.
+ * for it. They share what the machine's other work leaves, which includes the storing of their own WAL. Up to their sizes,
+ * they may also use half of the idle CPUs, and always a quarter of the machine.
  */
 final class Division {
 
@@ -56,7 +56,8 @@ final class Division {
         double others =
                 Math.max(0, busy - heavy.stream().mapToDouble(Claim::used).sum());
         Map<Claim, Double> ofRest = byTenant(heavy, Math.max(0, cpus - others - idle), Claim::wanted);
-        Map<Claim, Double> ofSize = byTenant(heavy, cpus - idle / 2, claim -> Math.min(claim.wanted(), claim.size()));
+        Map<Claim, Double> ofSize = byTenant(
+                heavy, Math.max(cpus / 4, cpus - others - idle / 2), claim -> Math.min(claim.wanted(), claim.size()));
         Map<Claim, Double> limits = new HashMap<>();
         for (Claim claim : heavy) {
             double share = Math.max(LEAST, Math.max(ofRest.getOrDefault(claim, 0.0), ofSize.getOrDefault(claim, 0.0)));

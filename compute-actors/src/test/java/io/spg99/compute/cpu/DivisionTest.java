@@ -44,7 +44,7 @@ class DivisionTest {
         assertEquals(Map.of("a", 0.99), limits(2, 0, busy, LIGHT));
         assertEquals(Map.of("a", 13.99), limits(16, 0, busy, LIGHT));
         assertEquals(Map.of("a", 0.5), limits(1, 0, busy, LIGHT));
-        assertEquals(Map.of("a", 0.38), limits(0.5, 0, busy, LIGHT));
+        assertEquals(Map.of("a", 0.37), limits(0.5, 0, busy, LIGHT));
         assertEquals(Map.of("a", 0.99), limits(2, 0, waiting("quiet", "a", 0.5), LIGHT), "within one tenant");
     }
 
@@ -61,10 +61,15 @@ class DivisionTest {
     }
 
     @Test
-    void theWorkOfTheNodeComesFirst_butADatabaseKeepsItsSizeIfTheMachineIsLargeEnough() {
-        assertEquals(Map.of("a", 0.5), limits(2, 1.5, waiting("loud", "a", 0.5), LIGHT));
-        assertEquals(Map.of("a", 1.5), limits(2, 1.5, waiting("loud", "a", 4), LIGHT));
-        assertEquals(Map.of(), limits(2, 1, new Claim("a", "loud", "a", 2, 1, false), LIGHT));
+    void theWorkOfTheNodeComesFirst_butTheDatabasesKeepAQuarterOfTheMachine() {
+        assertEquals(Map.of("a", 0.69), limits(2, 0.3, waiting("loud", "a", 0.5), LIGHT));
+        assertEquals(Map.of("a", 0.5), limits(2, 1.7, waiting("loud", "a", 4), LIGHT));
+    }
+
+    @Test
+    void withinItsSize_aDatabaseMayUseHalfOfTheIdleCpus() {
+        assertEquals(Map.of("a", 1.49), limits(2, 0, waiting("loud", "a", 4), LIGHT));
+        assertEquals(Map.of(), limits(2, 0.4, new Claim("a", "loud", "a", 2, 1, false), LIGHT));
     }
 
     @Test

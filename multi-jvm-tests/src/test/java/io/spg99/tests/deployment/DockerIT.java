@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.OlderRelease;
 import io.spg99.testing.rules.Rounds;
@@ -14,6 +16,7 @@ import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
 import io.spg99.tests.deployment.ContainerCases.Call;
 import io.spg99.tests.deployment.ContainerCases.Volume;
+import io.spg99.tests.fault.Neighbours;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -243,6 +246,35 @@ class DockerIT {
                     "100000",
                     laptop.run(project + "docker compose exec -T db psql copy -Atc 'SELECT count(*) FROM kept'"));
             laptop.run(project + "docker compose down --volumes");
+        }
+    }
+
+    /** The quota is below the machine's CPUs, so a busy database could use it up on any of them. */
+    @Test
+    void underACpuLimit_oneDatabaseCannotStopTheOthers() throws IOException {
+        laptop.run("""
+                docker run --detach --name shared --cpus 1.5 --tmpfs /var/lib/spg99:exec,size=%dm -e POSTGRES_PASSWORD=secret \\
+                    -e SPG99_JAVA_OPTS='%s' -p 127.0.0.1:25432:5432 -p 127.0.0.1:28080:8080 spg99
+                """.formatted(Neighbours.DISK_MEGABYTES, String.join(" ", Neighbours.SETTINGS)));
+        try {
+            laptop.await("pg_isready -h 127.0.0.1 -p 25432 || { docker logs shared; false; }");
+            ProcessBuilder clients = new ProcessBuilder(
+                    "nsenter",
+                    "--net",
+                    "--target=" + laptop.init(),
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-XX:TieredStopAtLevel=1",
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    Neighbours.class.getName(),
+                    "http://127.0.0.1:28080",
+                    "127.0.0.1:25432");
+            JsonNode dev =
+                    new ObjectMapper().readTree(laptop.run("docker exec shared cat /var/lib/spg99/.spg99/dev.json"));
+            clients.environment().put("SPG99_TOKEN", dev.required("api_key").asText());
+            Command.start(clients).output(Limits.HANG.multipliedBy(3));
+        } finally {
+            laptop.run("docker rm --force shared");
         }
     }
 

@@ -1,0 +1,42 @@
+package io.spg99.tests.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.DevProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** {@code DockerIT} runs the same steps in a container with a CPU limit. */
+@Slow
+class NeighboursIT {
+
+    @Test
+    void whenOneDatabaseTakesAllOfEachResource_thenTheOthersSeeNoError() throws Exception {
+        SmallDisk.assumePossible();
+        Path home = DevProcess.temporaryDirectory();
+        Path data = Files.createDirectory(home.resolve("data"));
+        Path logs = Files.createDirectory(home.resolve("logs"));
+        Process process = DevProcess.launch(
+                SmallDisk.wrapper(data, logs, Neighbours.DISK_MEGABYTES),
+                data,
+                Neighbours.SETTINGS.toArray(String[]::new));
+        try (DevProcess dev = DevProcess.ready(process, SmallDisk.seenBy(process.pid(), data));
+                Neighbours neighbours =
+                        new Neighbours(dev.api(), dev.get("gateway_host") + ":" + dev.get("gateway_port"))) {
+            neighbours.exhaustEachResource();
+
+            assertEquals(
+                    List.of(),
+                    Files.readAllLines(logs.resolve("spg99.log")).stream()
+                            .filter(line -> line.matches(".*(No space left|PANIC|disk is full).*"))
+                            .toList());
+        } finally {
+            process.destroyForcibly().waitFor();
+            FileTree.delete(home);
+        }
+    }
+}

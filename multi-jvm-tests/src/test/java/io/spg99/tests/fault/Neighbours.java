@@ -135,7 +135,8 @@ public final class Neighbours implements AutoCloseable {
         for (Future<Boolean> session : sessions) {
             assertTrue(session.get());
         }
-        assertEquals(200, api.call("PATCH", loud.path(), "{\"autoscale\":false}").status());
+        assertEquals(
+                200, api.call("PATCH", loud.path(), "{\"autoscale\":false}").status());
     }
 
     private void takeAllConnections() throws Exception {

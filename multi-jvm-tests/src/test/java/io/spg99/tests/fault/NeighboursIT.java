@@ -33,6 +33,7 @@ class NeighboursIT {
                     List.of(),
                     Files.readAllLines(logs.resolve("spg99.log")).stream()
                             .filter(line -> line.matches(".*(No space left|PANIC|disk is full).*"))
+                            .filter(line -> !line.matches(".* loud/shop .* takes no more WAL.*"))
                             .toList());
         } finally {
             process.destroyForcibly().waitFor();

@@ -31,6 +31,9 @@ PG_MODULE_MAGIC;
 #define TIMER_SIGNAL SIGVTALRM
 #define TIMER_US 4000
 
+/* WAL counts as the CPU time that its senders, the Safekeepers and the replay need for it: a second for 30 MB. */
+#define NS_PER_WAL_BYTE 33
+
 /* After a pause, the CPU time of this long may be used without a wait. */
 #define BURST_NS (50 * MILLISECOND_NS)
 
@@ -80,7 +83,7 @@ limit_at(int64_t now)
 static int64_t
 charge(int64_t now)
 {
-    int64_t total = read_clock(CLOCK_PROCESS_CPUTIME_ID);
+    int64_t total = read_clock(CLOCK_PROCESS_CPUTIME_ID) + (int64_t) pgWalUsage.wal_bytes * NS_PER_WAL_BYTE;
     int64_t used = total - atomic_exchange(&charged_ns, total);
     int64_t limit = limit_at(now);
     int64_t before = *paid_until_ns;
@@ -91,7 +94,7 @@ charge(int64_t now)
         return now;
     do
     {
-        after = (before > now - BURST_NS ? before : now - BURST_NS) + used * 1000000 / limit;
+        after = (before > now - BURST_NS ? before : now - BURST_NS) + (int64_t) ((double) used * 1e6 / (double) limit);
         if (after > now + LONGEST_WAIT_NS)
             after = now + LONGEST_WAIT_NS;
     } while (!atomic_compare_exchange_weak(paid_until_ns, &before, after));

@@ -29,6 +29,7 @@ public final class CpuFile implements Closeable {
     /**
      * What the tenant's sessions have done since the server's start, in nanoseconds.
      *
+     * @param used     their CPU time, and an estimate of what their WAL has cost the platform
      * @param activeAt changes when they end transactions
      */
     record Report(long used, long waited, long activeAt) {

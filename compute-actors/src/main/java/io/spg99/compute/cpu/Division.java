@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * Decides the limits of the servers that are in use on one node. All amounts are CPUs.
  *
  * <p>A light server is never limited. It needs little CPU time, but needs it at once, so the others leave some CPUs idle
- * for it. They share what the machine's other work leaves, which includes the storing of their own WAL. Up to their sizes,
+ * for it. They share what the machine's other work leaves. Up to their sizes,
  * they may also use half of the idle CPUs, and always a quarter of the machine.
  */
 final class Division {

@@ -117,6 +117,18 @@ class CpuLimitTest {
     }
 
     @Test
+    void walCountsAsCpuTime() throws Exception {
+        long before = field(USED);
+
+        ask(
+                session,
+                "SELECT count(pg_logical_emit_message(true, 'test', repeat('x', 1000000))) FROM generate_series(1, 30)");
+        session.close();
+
+        Awaitility.await().until(() -> field(USED) - before > TimeUnit.MILLISECONDS.toNanos(990));
+    }
+
+    @Test
     void aLimitThatIsNotRenewedEnds() throws Exception {
         limit(0.000001, Duration.ofMillis(300));
 

@@ -1285,6 +1285,7 @@ struct config_string
 extern struct config_generic *find_option(const char *name, bool create_placeholders, bool skip_errors, int elevel);
 extern struct config_generic **get_guc_variables(int *count);
 extern char *ShowGUCOption(struct config_generic *record, bool use_units);
+extern char *cluster_name;
 extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
 extern const char *GetConfigOptionResetString(const char *name);
 extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);

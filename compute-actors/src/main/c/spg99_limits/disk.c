@@ -35,10 +35,18 @@
 
 #define NAP_US 10000
 
+typedef enum
+{
+    NOTHING,
+    TO_ADD,  /* rows and indexes */
+    TO_FREE, /* a statement such as DELETE or VACUUM FULL */
+    TO_SORT  /* temporary files */
+} Need;
+
 /* Of this process's transaction. */
 static int64_t extended_bytes;
 static uint64_t earlier_wal_bytes;
-static enum { NO_WAIT, WAIT_TO_FREE, WAIT_TO_ADD } due;
+static Need due; /* for which it must wait at its next check for interrupts */
 
 /* A file system that reports no size is not limited. */
 static int64_t
@@ -70,24 +78,27 @@ bytes_for_wal(void)
 
 /* A low floor is for a database that holds little. That may no longer be true once it has used its credit. */
 static int64_t
-floor_bytes(bool freeing)
+floor_bytes(Need need)
 {
     int64_t bytes = disk->written_bytes < disk->credit_end ? disk->floor_bytes : disk->highest_floor_bytes;
 
-    return (freeing ? bytes / 3 * 2 : bytes) + bytes_for_wal();
+    /* The last part of the reserve is for commits, however small a database is. */
+    if (need == TO_SORT && bytes < disk->highest_floor_bytes / 2)
+        bytes = disk->highest_floor_bytes / 2;
+    return (need == TO_FREE ? bytes / 3 * 2 : bytes) + bytes_for_wal();
 }
 
 /* Also records the shortage, for the agent and for has_waited_enough. */
 static bool
-is_short(bool freeing)
+is_short(Need need)
 {
     int64_t now;
 
-    if (freeing && extended_bytes + (int64_t) (pgWalUsage.wal_bytes - earlier_wal_bytes) < SMALL_FREEING_BYTES)
+    if (need == TO_FREE && extended_bytes + (int64_t) (pgWalUsage.wal_bytes - earlier_wal_bytes) < SMALL_FREEING_BYTES)
         return false;
-    if (free_bytes() >= floor_bytes(freeing))
+    if (free_bytes() >= floor_bytes(need))
     {
-        if (!freeing && accounts->short_since_ns != 0)
+        if (need != TO_FREE && accounts->short_since_ns != 0)
             accounts->short_since_ns = 0;
         return false;
     }
@@ -108,15 +119,15 @@ has_waited_enough(void)
 }
 
 static void
-refuse(bool freeing)
+refuse(Need need)
 {
-    due = NO_WAIT;
+    due = NOTHING;
     if (errstart(ERROR, NULL))
     {
         errcode(ERRCODE_DISK_FULL);
         errmsg_internal("the disk of the database's node is nearly full: %.0f MB are free, and this database must leave "
                         "%.0f MB for the others",
-                        (double) accounts->free_bytes / MB, (double) floor_bytes(freeing) / MB);
+                        (double) accounts->free_bytes / MB, (double) floor_bytes(need) / MB);
         errhint("Drop temporary tables and unused replication slots, write in smaller transactions, or have the disk "
                 "enlarged. VACUUM frees the space of a write that has failed.");
         errfinish(__FILE__, __LINE__, __func__);
@@ -125,57 +136,59 @@ refuse(bool freeing)
 
 /* A cancel ends the wait, and PostgreSQL acts on it at its next check. Every lightweight lock holds interrupts. */
 static void
-wait_or_refuse(bool freeing)
+wait_or_refuse(Need need)
 {
     uint32_t outer_event = *my_wait_event_info;
+    int64_t deadline = now_ns() + disk->patience_ns;
     bool lacking = true;
 
     if (InterruptHoldoffCount == 0)
     {
         *my_wait_event_info = WaitEventExtensionNew("DiskSpace");
-        while ((lacking = is_short(freeing)) && !has_waited_enough() && !is_cancelled())
+        while ((lacking = is_short(need)) && !has_waited_enough() && now_ns() < deadline && !is_cancelled())
             pg_usleep(NAP_US);
         *my_wait_event_info = outer_event;
     }
-    if (lacking && has_waited_enough())
-        refuse(freeing);
+    /* Writes with a lower floor keep restarting the shared time, so each wait also has its own limit. */
+    if (lacking && (has_waited_enough() || now_ns() >= deadline))
+        refuse(need);
 }
 
 /* The process may hold locks that a checkpoint needs, and so waits at its next check for interrupts. */
 static void
-wait_later(bool freeing)
+wait_later(Need need)
 {
-    due = freeing ? WAIT_TO_FREE : WAIT_TO_ADD;
+    due = need;
     request_wait();
 }
 
 void
 wait_for_disk(void)
 {
-    bool freeing = due == WAIT_TO_FREE;
+    Need need = due;
 
-    if (due == NO_WAIT || !may_wait_in_transaction())
+    if (due == NOTHING || !may_wait_in_transaction())
         return;
-    due = NO_WAIT;
-    wait_or_refuse(freeing);
+    due = NOTHING;
+    wait_or_refuse(need);
 }
 
 /* An error in a critical section would be a PANIC. Outside a running transaction, nothing could be rolled back. */
 void
 check_disk_for_extension(int64_t bytes)
 {
-    bool freeing;
+    Need need;
 
     disk->written_bytes += bytes;
     extended_bytes += bytes;
     if (CritSectionCount != 0 || !IsTransactionState() || !is_limited_in_rate())
         return;
-    freeing = !is_limited_in_size();
-    if (!is_short(freeing))
+    need = is_limited_in_size() ? TO_ADD : TO_FREE;
+    if (!is_short(need))
         return;
     if (has_waited_enough())
-        refuse(freeing);
-    wait_later(freeing);
+        refuse(need);
+    wait_later(need);
 }
 
 /* Logical decoding writes such files outside a transaction. */
@@ -183,8 +196,8 @@ void
 check_disk_for_temporary_file(int64_t bytes)
 {
     disk->written_bytes += bytes;
-    if (CritSectionCount == 0 && is_limited_in_rate() && is_short(false))
-        wait_or_refuse(false);
+    if (CritSectionCount == 0 && is_limited_in_rate() && is_short(TO_SORT))
+        wait_or_refuse(TO_SORT);
 }
 
 void
@@ -204,19 +217,20 @@ void
 check_disk_for_wal(void)
 {
     static uint64_t checked_wal_bytes;
+    Need need = is_freeing() ? TO_FREE : TO_ADD;
 
     if (pgWalUsage.wal_bytes - checked_wal_bytes < CHECKED_WAL_BYTES)
         return;
     checked_wal_bytes = pgWalUsage.wal_bytes;
-    if (due == NO_WAIT && is_large_transaction() && is_limited_in_rate() && IsTransactionState() && is_writing() &&
-        is_short(is_freeing()))
-        wait_later(is_freeing());
+    if (due == NOTHING && is_large_transaction() && is_limited_in_rate() && IsTransactionState() && is_writing() &&
+        is_short(need))
+        wait_later(need);
 }
 
 void
 end_transaction_on_disk(void)
 {
-    due = NO_WAIT;
+    due = NOTHING;
     extended_bytes = 0;
     earlier_wal_bytes = pgWalUsage.wal_bytes;
 }

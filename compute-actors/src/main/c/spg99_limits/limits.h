@@ -27,7 +27,6 @@
 #pragma weak MyDatabaseId
 #pragma weak PG_exception_stack
 #pragma weak ParallelWorkerNumber
-#pragma weak PostmasterPid
 #pragma weak ProcDiePending
 #pragma weak ProcessInterrupts
 #pragma weak ProcessUtility_hook
@@ -38,6 +37,7 @@
 #pragma weak WaitEventExtensionNew
 #pragma weak XactReadOnly
 #pragma weak am_db_walsender
+#pragma weak cluster_name
 #pragma weak copyObjectImpl
 #pragma weak defGetBoolean
 #pragma weak emit_log_hook
@@ -105,7 +105,7 @@ struct counters
     _Atomic int64_t refusals;
     _Atomic int64_t waited_ns;
     _Atomic int64_t paced_ns;
-    _Atomic uint64_t committers[2]; /* the last two servers that have committed; see writeback.c */
+    _Atomic uint64_t committers[2]; /* the last two databases that have committed; see writeback.c */
 };
 
 struct pace_account

@@ -33,17 +33,31 @@ static struct step
 
 static int64_t temporary_bytes;
 
-/* A word of counters->committers has the second of the commit in its upper half, and the postmaster in its lower. */
+/* The name of a server is "DATABASE/GENERATION". Its own predecessor must not count as another database. */
+static uint32_t
+hash_of_database(void)
+{
+    static uint32_t hash;
+
+    if (hash == 0)
+    {
+        for (const char *next = cluster_name; *next != '\0' && *next != '/'; next++)
+            hash = hash * 31 + (uint8_t) *next;
+    }
+    return hash;
+}
+
+/* A word of counters->committers has the second of the commit in its upper half, and that hash in its lower. */
 static uint64_t
 own_mark(void)
 {
-    return (uint64_t) (now_ns() / SECOND_NS) << 32 | (uint32_t) PostmasterPid;
+    return (uint64_t) (now_ns() / SECOND_NS) << 32 | hash_of_database();
 }
 
 static bool
 is_own(uint64_t mark)
 {
-    return (uint32_t) mark == (uint32_t) PostmasterPid;
+    return (uint32_t) mark == hash_of_database();
 }
 
 static bool
@@ -79,6 +93,9 @@ pace_writeback(int file, off_t offset, off_t bytes, bool temporary)
 {
     struct step *step = &steps[file % PLACES];
 
+    /* Clients wait for a recovery, and a standby must keep up. */
+    if (MyBackendType == B_STARTUP)
+        return;
     if (temporary && (temporary_bytes += bytes) <= SMALL_SORT_BYTES)
         return;
     if (step->bytes == 0 || offset < step->from)

@@ -338,11 +338,11 @@ class WriteLimitsTest {
         assumeFalse(Files.getFileStore(counters).type().equals("tmpfs"), "needs a disk under /tmp");
         floor(1, Duration.ZERO);
         fill(1);
-        long postmaster = TestDatabase.postmaster(
-                        database.run.resolve(database.id).resolve("2"))
-                .orElseThrow();
-        assertEquals(postmaster, word(counters, 3) & 0xFFFFFFFFL, "its own commit is noted for the others");
-        // The mark has the time of the commit, here in the future, and a process ID.
+        assertEquals(
+                database.id.hashCode() & 0xFFFFFFFFL,
+                word(counters, 3) & 0xFFFFFFFFL,
+                "its own commit is noted for the others");
+        // The mark has the time of the commit, here in the future, and the hash of a database's ID.
         setWords(counters, 4, (long) Integer.MAX_VALUE << 32 | 1);
         Path io = Path.of("/proc", ask(session, "SELECT pg_backend_pid()"), "io");
         long before = bytesOnDisk(io);

@@ -142,7 +142,7 @@ public final class DiskShares implements AutoCloseable {
                 .flatMap(share ->
                         share.claim().map(claim -> new Largest(share.databaseId(), claim.bytes(), holdsBack)).stream())
                 .max(Comparator.comparingLong(Largest::bytes))
-                .filter(found -> found.bytes() >= reserve / NOTABLE_PARTS || found.holdsBack());
+                .filter(found -> found.bytes() >= reserve / NOTABLE_PARTS);
         return tight;
     }
 

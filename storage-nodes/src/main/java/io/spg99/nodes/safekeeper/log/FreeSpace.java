@@ -69,9 +69,12 @@ public final class FreeSpace {
         return mostWalWhenLow(known.freeBytes(), known.totalBytes());
     }
 
-    /** The limit falls with the free space, so the timelines stop in the order of their sizes. */
+    /**
+     * The limit falls with the free space, so the timelines stop in the order of their sizes. It reaches zero well before
+     * {@link Level#NONE}, where a timeline may lack the checkpoints for the snapshot that would free its WAL.
+     */
     static long mostWalWhenLow(long freeBytes, long totalBytes) {
-        return Math.max(0, freeBytes - lastBytes(totalBytes)) / 2;
+        return Math.max(0, freeBytes - 2 * lastBytes(totalBytes)) / 2;
     }
 
     boolean hasRoomForSystem() {

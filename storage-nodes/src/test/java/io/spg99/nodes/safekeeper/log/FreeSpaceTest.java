@@ -24,8 +24,8 @@ class FreeSpaceTest {
     @Test
     void givenADiskThatFillsUp_thenSmallerTimelinesStopLater_andTheSystemDatabaseAfterAllOthers() {
         long mib = 1 << 20;
-        assertEquals(96 * mib, FreeSpace.mostWalWhenLow(256 * mib, 100 * GIB));
-        assertEquals(8 * mib, FreeSpace.mostWalWhenLow(80 * mib, 100 * GIB));
+        assertEquals(64 * mib, FreeSpace.mostWalWhenLow(256 * mib, 100 * GIB));
+        assertEquals(8 * mib, FreeSpace.mostWalWhenLow(144 * mib, 100 * GIB));
 
         assertEquals(FreeSpace.Level.NONE, FreeSpace.Level.of(40 * mib, 100 * GIB));
         assertTrue(FreeSpace.hasRoomForSystem(40 * mib, 100 * GIB));

@@ -45,11 +45,12 @@ final class GenerationCleanup {
     void track(GenerationSpec spec) {
         Path pgdata = run.pgdata(spec);
         inUse.add(pgdata);
+        String databaseId = ReplicaServer.databaseOf(spec);
         // A node of an earlier release may name no tenant.
-        Optional<String> tenant = spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID)
+        Optional<String> tenant = databaseId.equals(GenerationSpec.SYSTEM_DATABASE_ID)
                 ? Optional.empty()
-                : Optional.of(spec.tenant().orElse(spec.databaseId()));
-        disk.add(pgdata, spec.databaseId(), tenant);
+                : Optional.of(spec.tenant().orElse(databaseId));
+        disk.add(pgdata, databaseId, tenant);
     }
 
     /**

@@ -181,13 +181,15 @@ record PostgresLauncher(
         limits.ifPresent(groups -> groups.limit(groupName(spec), spec.profile(), isSystem, server.pid()));
         // Every wake and every request of the API would wait for a limited system database.
         if (!isSystem) {
-            // A message from an earlier release names no tenant, but each tenant has a role of its own.
-            String tenant = spec.tenant().orElse(spec.roleName());
-            cpu.add(
-                    run.pgdata(spec),
-                    new CpuSharing.Owner(
-                            tenant, spec.databaseId(), spec.profile().cpus()));
+            cpu.add(run.pgdata(spec), cpuOwnerOf(spec));
         }
+    }
+
+    static CpuSharing.Owner cpuOwnerOf(GenerationSpec spec) {
+        // A message from an earlier release names no tenant, but each tenant has a role of its own.
+        String tenant = spec.tenant().orElse(spec.roleName());
+        return new CpuSharing.Owner(
+                tenant, ReplicaServer.databaseOf(spec), spec.profile().cpus());
     }
 
     void removeLimits(GenerationSpec spec) {

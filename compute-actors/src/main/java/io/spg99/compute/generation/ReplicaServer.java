@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 
 /**
  * The PostgreSQL server of a read replica, with its files and its WAL stream. It is a {@link Follower},
@@ -36,9 +37,11 @@ import java.util.concurrent.TimeoutException;
  */
 public final class ReplicaServer {
 
+    /** What {@link #specOf} appends to the ID of a database, which has no hyphen. */
+    private static final Pattern SUFFIX = Pattern.compile("-r[0-9a-z]+$");
+
     private final ComputeNode node;
     private final Charge charge;
-    private final String databaseId;
     private final GenerationSpec spec;
     private final Follower follower;
 
@@ -48,12 +51,23 @@ public final class ReplicaServer {
     /** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
         this.node = node;
-        this.databaseId = writer.databaseId();
         this.followed = writer.generation();
+        this.spec = specOf(id, writer);
+        writer.tenant().ifPresent(tenant -> LogNames.put(spec.databaseId(), tenant, writer.databaseName()));
+        this.follower = new Follower(node, spec);
+        this.charge = node.memory()
+                .request(
+                        Optional.of(spec.roleName()),
+                        spec.profile().need(),
+                        Urgency.GROWTH,
+                        node.clock().instant());
+    }
+
+    /** @param id an {@code r}, followed by digits and small letters */
+    static GenerationSpec specOf(String id, GenerationSpec writer) {
         // A replica has no number of its own, so this name keeps its directory and its cgroup apart from the writer's.
         String name = writer.databaseId() + "-" + id;
-        writer.tenant().ifPresent(tenant -> LogNames.put(name, tenant, writer.databaseName()));
-        this.spec = new GenerationSpec(
+        return new GenerationSpec(
                         name,
                         writer.databaseName(),
                         writer.roleName(),
@@ -68,13 +82,11 @@ public final class ReplicaServer {
                         writer.previous(),
                         writer.tenant())
                 .withLibraries(writer.libraries());
-        this.follower = new Follower(node, spec);
-        this.charge = node.memory()
-                .request(
-                        Optional.of(spec.roleName()),
-                        spec.profile().need(),
-                        Urgency.GROWTH,
-                        node.clock().instant());
+    }
+
+    /** Returns the ID of the database to which a server belongs, whether or not it is a replica. */
+    static String databaseOf(GenerationSpec server) {
+        return SUFFIX.matcher(server.databaseId()).replaceFirst("");
     }
 
     /** Starts the server, and blocks until it accepts connections. It may still have WAL to replay then. */
@@ -103,7 +115,6 @@ public final class ReplicaServer {
         // Nothing advances the Safekeepers' slot here, so it would keep all WAL.
         parameters.put("max_slot_wal_keep_size", "0");
         parameters.put("wal_keep_size", "0");
-        node.logs().isReplicaOf(spec, databaseId);
         PostgresProcess started = follower.launch(from, port, parameters);
         Blocking.await(started.readable().toCompletableFuture());
         files.markServing(spec);

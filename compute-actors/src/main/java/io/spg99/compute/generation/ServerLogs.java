@@ -43,7 +43,6 @@ final class ServerLogs {
     private final RequestFiles requests;
 
     // These maps are keyed by PGDATA.
-    private final Map<Path, String> databasesOfReplicas = new ConcurrentHashMap<>();
     private final Map<Path, Listener> listeners = new ConcurrentHashMap<>();
     private final Map<Path, TenantLog> tenantLogs = new ConcurrentHashMap<>();
 
@@ -62,8 +61,7 @@ final class ServerLogs {
                 Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
         Path pgdata = run.pgdata(spec);
         TenantLog tenantLog = tenantLogs.computeIfAbsent(pgdata, directory -> new TenantLog(clock, hidden));
-        RequestFiles.Server server =
-                new RequestFiles.Server(pgdata, databasesOfReplicas.getOrDefault(pgdata, spec.databaseId()));
+        RequestFiles.Server server = new RequestFiles.Server(pgdata, ReplicaServer.databaseOf(spec));
         return line -> {
             Optional<SlotRequest> request = SlotRequest.in(line);
             if (request.isPresent()) {
@@ -86,11 +84,6 @@ final class ServerLogs {
         };
     }
 
-    /** A replica's spec has an ID of its own. Call this before its server is launched. */
-    void isReplicaOf(GenerationSpec spec, String databaseId) {
-        databasesOfReplicas.put(run.pgdata(spec), databaseId);
-    }
-
     void listen(GenerationSpec spec, Listener listener) {
         listeners.put(run.pgdata(spec), listener);
     }
@@ -104,7 +97,6 @@ final class ServerLogs {
     void forget(GenerationSpec spec) {
         Path pgdata = run.pgdata(spec);
         listeners.remove(pgdata);
-        databasesOfReplicas.remove(pgdata);
         tenantLogs.remove(pgdata);
     }
 }

@@ -42,7 +42,7 @@ public class GenerationMessagesTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Lsn END = Lsn.parse("FFFFFFFF/FFFFFFF8");
-    private static final TimelineBase BASE = new TimelineBase(
+    static final TimelineBase BASE = new TimelineBase(
             new TimelineId("00112233445566778899aabbccddeeff"), -5, 1 << 22, new Lsn(0x3000000), new byte[] {0, -1, 7});
     static final Recovery RECOVERY = new Recovery(
             WalHistory.of(1, new Lsn(0x3000000)).append(4, END),

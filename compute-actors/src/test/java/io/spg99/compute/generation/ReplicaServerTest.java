@@ -1,0 +1,37 @@
+package io.spg99.compute.generation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+
+class ReplicaServerTest {
+
+    private static final String ID = "66ac1b74cbda8a2f74dc5ef3624c8c71";
+
+    /** Otherwise a database that is alone gives way to its own replica, and health names an ID that no database has. */
+    @Test
+    void aReplicaHasADirectoryOfItsOwn_butUsesTheResourcesOfItsDatabase() {
+        GenerationSpec writer = new GenerationSpec(
+                ID,
+                "app",
+                "owner",
+                "image",
+                GenerationMessagesTest.BASE,
+                2,
+                1,
+                Profile.L1,
+                OptionalInt.empty(),
+                0,
+                Optional.empty());
+
+        GenerationSpec replica = ReplicaServer.specOf("r2x9k", writer);
+
+        assertNotEquals(writer.databaseId(), replica.databaseId());
+        assertEquals(PostgresLauncher.cpuOwnerOf(writer), PostgresLauncher.cpuOwnerOf(replica));
+        assertEquals(ID, ReplicaServer.databaseOf(replica));
+        assertEquals(ID, ReplicaServer.databaseOf(writer));
+    }
+}

@@ -40,8 +40,11 @@ public final class SlotStore {
     private final SlotLimits limits;
     private final Optional<DiskShare> disk;
 
-    /** The slots that had a warning in the last report. No other slot is dropped at a limit. */
-    private volatile Set<String> warned = Set.of();
+    /**
+     * The slots that were at risk in the last round. No other slot is dropped at a limit, so that a warning comes first.
+     * It does not depend on the report, which a failed round lacks, and which leaves out a slot that is being created.
+     */
+    private volatile Set<String> atRisk = Set.of();
 
     /** Where this writer has put the hold; zero before it has. */
     private volatile Lsn held = Lsn.ZERO;
@@ -93,9 +96,10 @@ public final class SlotStore {
             // These two come first: a slot that the capture misses has a later change and restarts at later WAL.
             Lsn end = session.quorumPosition();
             long change = session.unstoredChange();
+            Set<String> warned = atRisk;
             List<Live> live;
             do {
-                live = dropExcessive(session, session.capture(), end);
+                live = dropExcessive(session, session.capture(), end, warned);
             } while (!store(session, live, last || change != 0));
             session.moveKeeperToStored();
             if (!last) {
@@ -113,7 +117,13 @@ public final class SlotStore {
     }
 
     /** Returns the slots that remain. */
-    private List<Live> dropExcessive(SlotSession session, List<Live> live, Lsn end) throws SQLException {
+    private List<Live> dropExcessive(SlotSession session, List<Live> live, Lsn end, Set<String> warned)
+            throws SQLException {
+        atRisk = live.stream()
+                .map(slot -> describe(slot, end))
+                .filter(slot -> SlotReport.Usage.isAtRisk(slot.usage()))
+                .map(SlotReport.Slot::name)
+                .collect(Collectors.toUnmodifiableSet());
         List<Live> remaining = new ArrayList<>();
         for (Live slot : live) {
             SlotReport.Usage usage = describe(slot, end).usage();
@@ -192,10 +202,6 @@ public final class SlotStore {
                 .toList();
         SlotReport report = new SlotReport(slots, dropped);
         dropped.clear();
-        warned = slots.stream()
-                .filter(slot -> SlotReport.Usage.isAtRisk(slot.usage()))
-                .map(SlotReport.Slot::name)
-                .collect(Collectors.toUnmodifiableSet());
         return report;
     }
 

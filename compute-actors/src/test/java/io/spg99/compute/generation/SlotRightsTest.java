@@ -141,6 +141,24 @@ class SlotRightsTest {
         assertTrue(SlotReport.Usage.isAtRisk(before.usage()), before::toString);
     }
 
+    /** No report has such a slot, but it keeps WAL like any other. */
+    @Test
+    void givenASlotWhoseCreationWaitsForATransaction_thenItIsDroppedAtItsLimit() throws Exception {
+        try (Connection owner = database.connect(writer);
+                Connection open = database.connect(writer);
+                Connection consumer = consumer(database.role)) {
+            run(open, "BEGIN; SELECT txid_current()");
+            Thread.startVirtualThread(new FutureTask<>(
+                    () -> ask(consumer, "SELECT pg_create_logical_replication_slot('unfinished', 'pgoutput')")));
+            Awaitility.await("the slot exists").until(() -> ask(owner, SLOTS).contains("unfinished"));
+
+            run(owner, "DO 'BEGIN FOR i IN 1..600 LOOP PERFORM txid_current(); COMMIT; END LOOP; END'");
+
+            Awaitility.await("the slot is dropped")
+                    .until(() -> !ask(owner, SLOTS).contains("unfinished"));
+        }
+    }
+
     /** The agent's ANALYZE has the identities of autovacuum: the superuser's login, and the owner as current user. */
     @Test
     void givenAnExpressionThatDropsTheKeeper_whenThePlatformAnalyzes_thenItIsRefused() throws Exception {

@@ -191,13 +191,21 @@ check_disk_for_extension(int64_t bytes)
     wait_later(need);
 }
 
-/* Logical decoding writes such files outside a transaction. */
+/* This needs no transaction, because logical decoding writes its files outside one. */
 void
-check_disk_for_temporary_file(int64_t bytes)
+check_disk_for_write(int64_t bytes)
 {
     disk->written_bytes += bytes;
     if (CritSectionCount == 0 && is_limited_in_rate() && is_short(TO_SORT))
         wait_or_refuse(TO_SORT);
+}
+
+/* A rollback writes the last block of a stored result, and removes its file only if that succeeds. */
+void
+check_disk_for_temporary_file(int64_t bytes)
+{
+    if (IsTransactionState())
+        check_disk_for_write(bytes);
 }
 
 void

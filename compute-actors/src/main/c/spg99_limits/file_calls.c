@@ -131,7 +131,7 @@ write(int file, const void *buffer, size_t length)
     {
         int saved = errno;
 
-        check_disk_for_temporary_file((int64_t) length);
+        check_disk_for_write((int64_t) length);
         errno = saved;
     }
     return next_write(file, buffer, length);

@@ -151,6 +151,7 @@ bool is_freeing(void);
 /* disk.c */
 
 void check_disk_for_extension(int64_t bytes);
+void check_disk_for_write(int64_t bytes);
 void check_disk_for_temporary_file(int64_t bytes);
 void note_wal_on_disk(uint64_t end);
 void check_disk_for_wal(void);

@@ -44,6 +44,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.junit.jupiter.api.AfterAll;
@@ -278,6 +279,26 @@ class WriteLimitsTest {
                         END;
                     END LOOP;
                 END$$""");
+    }
+
+    /** PostgreSQL writes the rest of such a file when it closes it, and removes the file only if that succeeds. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "DECLARE kept CURSOR WITH HOLD FOR TABLE t",
+                "WITH w AS (UPDATE t SET id = 0 WHERE false) TABLE t"
+            })
+    void givenAResultThatFindsNoRoomOnTheDisk_thenItsFileIsRemoved(String sql) throws Exception {
+        fill(20_000);
+        run(session, "SET work_mem = '64kB'");
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+
+        assertFull(sql);
+
+        assertEquals("1", ask(session, "SELECT 1"));
+        try (Stream<Path> files = Files.list(diskFile().resolveSibling("base/pgsql_tmp"))) {
+            assertEquals(List.of(), files.toList());
+        }
     }
 
     @Test

@@ -198,6 +198,7 @@ extern volatile int InterruptPending;
 extern void ProcessInterrupts(void);
 extern void pg_usleep(long microseconds);
 extern volatile uint32_t InterruptHoldoffCount;
+extern volatile uint32_t QueryCancelHoldoffCount;
 extern volatile uint32_t CritSectionCount;
 extern int NBuffers;
 extern int MaxBackends;

@@ -162,6 +162,7 @@ wait_later(Need need)
     request_wait();
 }
 
+/* PostgreSQL holds cancels off while it reads from its client, because an error there ends the connection. */
 void
 wait_for_disk(void)
 {
@@ -170,7 +171,8 @@ wait_for_disk(void)
     if (due == NOTHING || !may_wait_in_transaction())
         return;
     due = NOTHING;
-    wait_or_refuse(need);
+    if (QueryCancelHoldoffCount == 0)
+        wait_or_refuse(need);
 }
 
 /* An error in a critical section would be a PANIC. Outside a running transaction, nothing could be rolled back. */

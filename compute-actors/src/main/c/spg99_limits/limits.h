@@ -30,6 +30,7 @@
 #pragma weak ProcDiePending
 #pragma weak ProcessInterrupts
 #pragma weak ProcessUtility_hook
+#pragma weak QueryCancelHoldoffCount
 #pragma weak QueryCancelPending
 #pragma weak RegisterResourceReleaseCallback
 #pragma weak RegisterXactCallback

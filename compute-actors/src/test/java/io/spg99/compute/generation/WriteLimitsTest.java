@@ -301,6 +301,18 @@ class WriteLimitsTest {
         }
     }
 
+    /** A small COPY extends its table after its last check for interrupts. The next check is in the wait for a command. */
+    @Test
+    void givenAShortageAtTheEndOfAStatement_thenTheIdleSessionGetsNoError() throws Exception {
+        run(session, "BEGIN; CREATE TABLE earlier AS SELECT 1");
+        floor(BEYOND_ANY_DISK, HANG);
+
+        session.unwrap(PGConnection.class).getCopyAPI().copyIn(COPY, new StringReader("1\tx\n"));
+
+        run(session, "COMMIT");
+        assertEquals("1", ask(session, "SELECT count(*) FROM t"));
+    }
+
     @Test
     void givenNoRoomOnTheDisk_thenStatementsThatFreeSpaceAndTheAgentWork() throws Exception {
         run(session, "CREATE INDEX ON t (id)");

@@ -222,18 +222,20 @@ note_wal_on_disk(uint64_t end)
         disk->written_bytes += (int64_t) (end - before);
 }
 
-/* Checkpoints remove the WAL of small transactions in time, so only a large one is held back for its WAL. */
+/*
+ * Checkpoints remove the WAL of small transactions in time, so only a large one is held back for its WAL. One without a
+ * transaction ID may be a query that removes dead rows, and so has the same room as one that frees space.
+ */
 void
 check_disk_for_wal(void)
 {
     static uint64_t checked_wal_bytes;
-    Need need = is_freeing() ? TO_FREE : TO_ADD;
+    Need need = is_freeing() || !is_writing() ? TO_FREE : TO_ADD;
 
     if (pgWalUsage.wal_bytes - checked_wal_bytes < CHECKED_WAL_BYTES)
         return;
     checked_wal_bytes = pgWalUsage.wal_bytes;
-    if (due == NOTHING && is_large_transaction() && is_limited_in_rate() && IsTransactionState() && is_writing() &&
-        is_short(need))
+    if (due == NOTHING && is_large_transaction() && is_limited_in_rate() && IsTransactionState() && is_short(need))
         wait_later(need);
 }
 

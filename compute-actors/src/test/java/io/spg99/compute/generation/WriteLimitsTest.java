@@ -314,6 +314,16 @@ class WriteLimitsTest {
     }
 
     @Test
+    void givenNoRoomOnTheDisk_thenAStatementWithoutATransactionIdCannotWriteMuchWal() throws Exception {
+        String messages =
+                "SELECT count(pg_logical_emit_message(false, 'test', repeat('x', 1000))) FROM generate_series(1, %d)";
+        floor(BEYOND_ANY_DISK, Duration.ZERO);
+
+        run(session, messages.formatted(4_000));
+        assertFull(messages.formatted(20_000));
+    }
+
+    @Test
     void givenNoRoomOnTheDisk_thenStatementsThatFreeSpaceAndTheAgentWork() throws Exception {
         run(session, "CREATE INDEX ON t (id)");
         fill(40_000);

@@ -187,6 +187,8 @@ limits_transaction(XactEvent event, void *argument)
     /* The system database has no floor. It commits now and then even beside a database that is alone. */
     if (event == XACT_EVENT_PRE_COMMIT && GetTopTransactionIdIfAny() != 0 && disk->floor_bytes != 0 && is_tenant())
         note_commit();
+    if (event == XACT_EVENT_PRE_COMMIT)
+        begin_commit_on_disk();
     if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
     {
         has_deleted = false;

@@ -253,6 +253,7 @@ extern void *hash_seq_search(HASH_SEQ_STATUS *status);
 #define WAIT_EVENT_DATA_FILE_EXTEND 0x0A00000D
 #define WAIT_EVENT_DATA_FILE_WRITE 0x0A000014
 #define WAIT_EVENT_REORDER_BUFFER_WRITE 0x0A000028
+#define WAIT_EVENT_SLRU_WRITE 0x0A000031
 
 /*** replication/slot.h, replication/walsender_private.h ***/
 

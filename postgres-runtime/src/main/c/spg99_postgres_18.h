@@ -261,6 +261,7 @@ extern void *hash_seq_search(HASH_SEQ_STATUS *status);
 #define WAIT_EVENT_DATA_FILE_EXTEND 0x0A000011
 #define WAIT_EVENT_DATA_FILE_WRITE 0x0A000018
 #define WAIT_EVENT_REORDER_BUFFER_WRITE 0x0A00002C
+#define WAIT_EVENT_SLRU_WRITE 0x0A000035
 #define WAIT_EVENT_DATA_FILE_READ 0x0A000015
 
 /*** storage/aio.h, storage/aio_internal.h ***/

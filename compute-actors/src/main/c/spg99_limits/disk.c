@@ -46,6 +46,7 @@ typedef enum
 /* Of this process's transaction. */
 static int64_t extended_bytes;
 static uint64_t earlier_wal_bytes;
+static bool committing;
 static Need due; /* for which it must wait at its next check for interrupts */
 
 /* A file system that reports no size is not limited. */
@@ -211,6 +212,27 @@ check_disk_for_temporary_file(int64_t bytes)
 }
 
 void
+begin_commit_on_disk(void)
+{
+    committing = true;
+}
+
+/*
+ * The queue of notifications grows to gigabytes behind a listener that does not read. It is the SLRU that a commit
+ * writes before its critical section, where PostgreSQL expects a full disk. The process holds the queue's lock and
+ * cannot wait, so it may use a part of the floor for as long as others would wait.
+ */
+void
+check_disk_for_notifications(int64_t bytes)
+{
+    if (!committing || CritSectionCount != 0 || !IsTransactionState() || !is_limited_in_rate())
+        return;
+    disk->written_bytes += bytes;
+    if (is_short(TO_ADD) && (has_waited_enough() || free_bytes() < floor_bytes(TO_FREE)))
+        refuse(TO_ADD);
+}
+
+void
 note_wal_on_disk(uint64_t end)
 {
     uint64_t before;
@@ -243,6 +265,7 @@ void
 end_transaction_on_disk(void)
 {
     due = NOTHING;
+    committing = false;
     extended_bytes = 0;
     earlier_wal_bytes = pgWalUsage.wal_bytes;
 }

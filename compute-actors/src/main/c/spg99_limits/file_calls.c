@@ -55,6 +55,8 @@ before_write(int file, off_t offset, off_t bytes)
         }
         else if (*my_wait_event_info == WAIT_EVENT_BUFFILE_WRITE)
             check_disk_for_temporary_file(bytes);
+        else if (*my_wait_event_info == WAIT_EVENT_SLRU_WRITE)
+            check_disk_for_notifications(bytes);
         /* PostgreSQL writes WAL in a critical section, and only once its shared memory exists. */
         if (CritSectionCount != 0)
         {

@@ -154,6 +154,8 @@ bool is_freeing(void);
 void check_disk_for_extension(int64_t bytes);
 void check_disk_for_write(int64_t bytes);
 void check_disk_for_temporary_file(int64_t bytes);
+void begin_commit_on_disk(void);
+void check_disk_for_notifications(int64_t bytes);
 void note_wal_on_disk(uint64_t end);
 void check_disk_for_wal(void);
 void wait_for_disk(void);

@@ -324,6 +324,24 @@ class WriteLimitsTest {
     }
 
     @Test
+    void givenNoRoomOnTheDisk_thenNotificationsCannotPileUpBehindAListener() throws Exception {
+        String notify = "SELECT count(pg_notify('news', repeat('x', 7000) || n)) FROM generate_series(1, 100) n";
+        run(other, "LISTEN news");
+        run(other, "BEGIN");
+        floor(BEYOND_ANY_DISK, HANG);
+        try {
+            assertFull(notify);
+
+            floor(0, HANG);
+            run(session, notify);
+        } finally {
+            run(other, "ROLLBACK");
+        }
+        run(other, "SELECT");
+        assertEquals(100, other.unwrap(PGConnection.class).getNotifications().length);
+    }
+
+    @Test
     void givenNoRoomOnTheDisk_thenStatementsThatFreeSpaceAndTheAgentWork() throws Exception {
         run(session, "CREATE INDEX ON t (id)");
         fill(40_000);

@@ -42,6 +42,10 @@ public final class CpuSharing implements AutoCloseable {
     private final Semaphore due = new Semaphore(0);
     private volatile BooleanSupplier usedElsewhere = () -> false;
     private volatile boolean running;
+
+    /** Only a round forgets a start, so none is remembered on a node that makes no rounds. */
+    private volatile boolean hasRounds;
+
     private volatile boolean busy;
     private volatile boolean hasLightUse;
 
@@ -77,7 +81,7 @@ public final class CpuSharing implements AutoCloseable {
 
     /** Makes busy servers give way at once. Does not block. */
     public void onStart(String databaseId) {
-        if (starts.put(databaseId, System.nanoTime()) == null && busy && !hasLightUse) {
+        if (hasRounds && starts.put(databaseId, System.nanoTime()) == null && busy && !hasLightUse) {
             due.release();
         }
     }
@@ -146,6 +150,7 @@ public final class CpuSharing implements AutoCloseable {
     }
 
     void divide(long now) throws IOException {
+        hasRounds = true;
         Map<Account, Division.Claim> inUse = new HashMap<>();
         for (Account account : accounts.values()) {
             tryOn(() -> account.read(now, machine.count()).ifPresent(claim -> inUse.put(account, claim)));

@@ -118,6 +118,7 @@ class CpuSharingTest {
 
     @Test
     void theStartOfAnotherDatabaseCountsAsUse_butNotThatOfItsOwnStandby() throws IOException {
+        passSeconds(1);
         sharing.onStart("loud");
         passSeconds(2);
         assertEquals(0, limitOf(loud));
@@ -127,6 +128,15 @@ class CpuSharingTest {
         assertEquals(1, limitOf(loud));
 
         passSeconds((int) Account.IN_USE_FOR.toSeconds());
+        assertEquals(0, limitOf(loud));
+    }
+
+    /** Only a round forgets a start, so a node that does not share its CPUs would keep them all. */
+    @Test
+    void beforeTheFirstRound_noStartIsRemembered() throws IOException {
+        sharing.onStart("waking");
+        passSeconds(2);
+
         assertEquals(0, limitOf(loud));
     }
 }

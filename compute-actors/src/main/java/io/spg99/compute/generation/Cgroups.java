@@ -24,7 +24,8 @@ public final class Cgroups {
     /** The default of {@code cpu.weight}, which the node's own process has. Every commit and every wake passes through it. */
     private static final int NODE_WEIGHT = 100;
 
-    private static final int WEIGHT_PER_CPU = 2;
+    /** Replays run in the node's group too, and a much lower weight would let them starve the servers. */
+    private static final int WEIGHT_PER_CPU = 40;
 
     private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 

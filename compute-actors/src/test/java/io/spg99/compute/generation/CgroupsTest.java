@@ -47,7 +47,7 @@ class CgroupsTest {
         groups.limit("db-3", Profile.L1, false, 4711);
         groups.limit("system-2", Profile.L1, true, 4712);
 
-        assertEquals("1", Files.readString(service.resolve("db-3/cpu.weight")));
+        assertEquals("20", Files.readString(service.resolve("db-3/cpu.weight")));
         assertEquals("100", Files.readString(service.resolve("system-2/cpu.weight")));
     }
 

@@ -5,6 +5,7 @@ import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.NoRoomException;
 import io.spg99.compute.capacity.Relief;
 import io.spg99.compute.capacity.Urgency;
+import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.log.LogLine;
@@ -158,6 +159,15 @@ public final class ReplicaServer {
     public void measure() {
         follower.measure();
         follower.usage().map(ServerUsage::memory).ifPresent(charge::measured);
+    }
+
+    /** Returns why the node lets the server use less than it wants. */
+    public Optional<String> heldBack() {
+        return node.diskShare(spec)
+                .filter(DiskShare::isHeldBack)
+                .map(share -> "its sorts wait or fail, because its node's disk is nearly full")
+                .or(() -> node.cpu().heldBack(node.files().run().pgdata(spec)))
+                .map(reason -> "on a read replica, " + reason);
     }
 
     /** Returns the end of the WAL that has arrived. */

@@ -184,7 +184,9 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
 
     private Behavior<Command> onPolled(Lsn position) {
         replayed = position;
-        begin.owner().tell(new ReplicaEvent.Replayed(begin.id(), address.orElseThrow(), server.received(), replayed));
+        begin.owner()
+                .tell(new ReplicaEvent.Replayed(
+                        begin.id(), address.orElseThrow(), server.received(), replayed, server.heldBack()));
         return this;
     }
 

@@ -1,11 +1,14 @@
 package io.spg99.compute.replica;
 
 import io.spg99.compute.ComputeMessage;
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.log.LogLine;
 import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** What a {@link Replica} reports to its owner, which may be on another node. */
@@ -26,8 +29,23 @@ public sealed interface ReplicaEvent extends ComputeMessage {
         }
     }
 
-    /** The server has answered a query. The first report comes when it has all commits from before its start. */
-    record Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) implements ReplicaEvent {}
+    /**
+     * The server has answered a query. The first report comes when it has all commits from before its start.
+     *
+     * @param heldBack why its node lets it use less than it wants; an earlier release does not send it
+     */
+    record Replayed(String id, WriterAddress address, Lsn received, Lsn replayed, Optional<String> heldBack)
+            implements ReplicaEvent {
+
+        public Replayed {
+            heldBack = Objects.requireNonNullElse(heldBack, Optional.<String>empty())
+                    .map(reason -> MessageBounds.text(reason, GenerationEvent.Load.HELD_BACK_BYTES));
+        }
+
+        public Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) {
+            this(id, address, received, replayed, Optional.empty());
+        }
+    }
 
     /** The replica's node is full. This comes only after a {@link Replica.Renew} that had a time of last use. */
     record SleepWanted(String id) implements ReplicaEvent {}

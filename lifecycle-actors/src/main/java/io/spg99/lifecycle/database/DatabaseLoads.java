@@ -136,6 +136,7 @@ public final class DatabaseLoads {
 
         private final String databaseId;
         private RecentReports recent = RecentReports.NONE;
+        private Optional<String> replicaHeldBack = Optional.empty();
 
         private Reporter(String databaseId) {
             this.databaseId = databaseId;
@@ -144,7 +145,24 @@ public final class DatabaseLoads {
         /** @param node runs the writer */
         public void add(GenerationEvent.Load report, String node, Instant now) {
             recent = recent.with(report, now);
-            recent.load().ifPresent(load -> entries.put(this, new Entry(databaseId, node, load, now)));
+            publish(node, now);
+        }
+
+        /** @param heldBack why a read replica gets less than it wants; the writer's own reason comes first */
+        public void onReplicas(Optional<String> heldBack) {
+            replicaHeldBack = heldBack;
+            Optional.ofNullable(entries.get(this)).ifPresent(last -> publish(last.node(), last.at()));
+        }
+
+        private void publish(String node, Instant at) {
+            recent.load()
+                    .map(load -> new CurrentLoad(
+                            load.cpus(),
+                            load.walBytesPerSecond(),
+                            load.memoryBytes(),
+                            load.localDiskBytes(),
+                            load.heldBack().or(() -> replicaHeldBack)))
+                    .ifPresent(load -> entries.put(this, new Entry(databaseId, node, load, at)));
         }
 
         public Optional<CurrentLoad> load(Instant now) {

@@ -75,10 +75,22 @@ public sealed interface InternalMessage extends Database.Command {
      * @param lag         the largest lag; empty if no replica is running
      * @param connections the number of read sessions
      * @param trouble     why replicas keep failing
+     * @param heldBack    why one of them gets less than it wants
      */
     record ReplicaStatus(
-            ActorRef<?> from, int running, Optional<Duration> lag, int connections, Optional<String> trouble)
-            implements InternalMessage {}
+            ActorRef<?> from,
+            int running,
+            Optional<Duration> lag,
+            int connections,
+            Optional<String> trouble,
+            Optional<String> heldBack)
+            implements InternalMessage {
+
+        public ReplicaStatus(
+                ActorRef<?> from, int running, Optional<Duration> lag, int connections, Optional<String> trouble) {
+            this(from, running, lag, connections, trouble, Optional.empty());
+        }
+    }
 
     record QuorumTerminated(ActorRef<QuorumCommand> dead) implements InternalMessage {}
 

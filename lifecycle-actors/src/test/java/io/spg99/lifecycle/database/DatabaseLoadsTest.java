@@ -138,6 +138,20 @@ class DatabaseLoadsTest {
         assertEquals(Map.of(), series("spg99.database.wal.bytes.per.second"));
     }
 
+    @Test
+    void aReplicaThatIsHeldBackShowsWithoutAReportOfTheIdleWriter() {
+        after(-1, 2, 0, 0);
+        after(0, 2, 0, 0);
+
+        shop.onReplicas(HELD);
+        assertEquals(HELD, shop.load(NOW).orElseThrow().heldBack());
+        assertEquals(HELD, after(1, 2, 0, 0).orElseThrow().heldBack());
+        assertEquals(1, meters.get("spg99.held.back.databases").gauge().value());
+
+        shop.onReplicas(Optional.empty());
+        assertEquals(load(0, 0), shop.load(NOW));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aDatabaseIsHeldBackWithoutAnErrorUntilItsWriterOrItsActorEnds(boolean sleeps) {

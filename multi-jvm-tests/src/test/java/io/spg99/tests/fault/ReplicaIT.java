@@ -30,8 +30,14 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
@@ -312,6 +318,47 @@ class ReplicaIT {
         for (long process : processes) {
             signal.send(process);
         }
+    }
+
+    @Test
+    void givenBusyReaders_whenAnotherDatabaseIsInUse_thenTheRecordSaysThatTheReplicaIsHeldBack() throws Exception {
+        TestDatabase neighbour = platform.createDatabase();
+        AtomicBoolean enough = new AtomicBoolean();
+        awaitReplica();
+        Callable<Void> reader = () -> {
+            try (ReadSession session = new ReadSession(database)) {
+                while (!enough.get()) {
+                    session.execute("SELECT count(*) FROM (SELECT generate_series(1, 1000000)) s");
+                }
+            }
+            return null;
+        };
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Future<Void>> readers = Stream.generate(() -> threads.submit(reader))
+                    .limit(Math.min(2 * Runtime.getRuntime().availableProcessors(), 80))
+                    .toList();
+            try {
+                eventually("the replica is held back").until(() -> {
+                    neighbour.execute("SELECT 1");
+                    return heldBack().startsWith("on a read replica, its sessions are limited to");
+                });
+            } finally {
+                enough.set(true);
+            }
+            for (Future<Void> ended : readers) {
+                ended.get();
+            }
+        }
+        eventually("the end of the limit").until(() -> heldBack().isEmpty());
+    }
+
+    private String heldBack() {
+        return platform.dev()
+                .api()
+                .get(database.path())
+                .body()
+                .path("held_back")
+                .asText("");
     }
 
     @Test

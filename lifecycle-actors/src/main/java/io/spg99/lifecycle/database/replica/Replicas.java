@@ -425,7 +425,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
 
     // ---- what others are told ------------------------------------------------------------------------------------
 
-    /** The lag alone changes too often to be told at once. The next renewal tells it. */
+    /** The lag and the limits change too often to be told at once. The next renewal tells them. */
     private void publish() {
         ReplicaStatus status = status();
         if (toldStatus
@@ -475,7 +475,10 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
                 serving.size(),
                 serving.stream().map(replica -> replica.lag(quorum, now)).max(Comparator.naturalOrder()),
                 demand.connections(),
-                trouble());
+                trouble(),
+                replicas.values().stream()
+                        .flatMap(replica -> replica.report().flatMap(ReplicaEvent.Replayed::heldBack).stream())
+                        .findFirst());
     }
 
     /** The failures still count for the next pause when all wanted replicas serve again, but they are not shown. */

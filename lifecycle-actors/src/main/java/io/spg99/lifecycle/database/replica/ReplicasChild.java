@@ -172,6 +172,7 @@ public final class ReplicasChild {
             int before = status.map(ReplicaStatus::running).orElse(0);
             Optional<String> troubleBefore = trouble();
             status = Optional.of(reported);
+            actor.loads().onReplicas(reported.heldBack());
             demand.onReplicas(reported.connections());
             if (reported.running() != before || !reported.trouble().equals(troubleBefore)) {
                 project.run();
@@ -192,6 +193,7 @@ public final class ReplicasChild {
     private void forget() {
         child = Optional.empty();
         status = Optional.empty();
+        actor.loads().onReplicas(Optional.empty());
         demand.onReplicasEnded();
         quorum.tell(new QuorumCommand.HasReplicas(false));
     }

@@ -543,6 +543,6 @@ public final class DatabaseRows implements DatabaseCatalog {
                 DeletedRows.admitOlderProgramsIfNoneIsKept(connection);
             }
         });
-        return purged.thenApply(done -> onUnlisted(databaseId));
+        return purged.thenRun(() -> sql.forgetOwner(databaseId)).thenApply(done -> onUnlisted(databaseId));
     }
 }

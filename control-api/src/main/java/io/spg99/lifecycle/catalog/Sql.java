@@ -119,6 +119,10 @@ final class Sql implements AutoCloseable {
         owners.put(databaseId, tenant);
     }
 
+    void forgetOwner(String databaseId) {
+        owners.remove(databaseId);
+    }
+
     /** On the caller's thread, each statement its own transaction: for the migration at start. */
     void migrate() throws SQLException {
         try (Connection connection = connections.getConnection()) {

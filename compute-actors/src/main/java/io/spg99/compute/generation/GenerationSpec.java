@@ -362,6 +362,11 @@ public record GenerationSpec(
         return wantedSince.filter(FOR_JOBS::equals).isPresent();
     }
 
+    /** A message from an earlier release names no tenant, but each tenant has a role of its own. */
+    String tenantOrRole() {
+        return tenant.orElse(roleName);
+    }
+
     Urgency urgency() {
         if (prepareOnly()) {
             return standby ? Urgency.STANDBY : Urgency.GROWTH;

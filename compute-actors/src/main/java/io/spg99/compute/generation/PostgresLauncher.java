@@ -186,10 +186,10 @@ record PostgresLauncher(
     }
 
     static CpuSharing.Owner cpuOwnerOf(GenerationSpec spec) {
-        // A message from an earlier release names no tenant, but each tenant has a role of its own.
-        String tenant = spec.tenant().orElse(spec.roleName());
         return new CpuSharing.Owner(
-                tenant, ReplicaServer.databaseOf(spec), spec.profile().cpus());
+                spec.tenantOrRole(),
+                ReplicaServer.databaseOf(spec),
+                spec.profile().cpus());
     }
 
     void removeLimits(GenerationSpec spec) {

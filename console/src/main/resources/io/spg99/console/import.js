@@ -332,6 +332,7 @@ export function askToImport(path, table, schemas, then) {
     title: table ? t('csv_import_into', table) : t('csv_import_new'),
     action: t('csv_import'),
     wide: true,
+    stoppable: true,
     view: () => job.view(schemas),
     work: async (form, closed) => then(await job.send(form, closed)),
   });

@@ -1,6 +1,7 @@
 // What all pages show things with: messages, dialogs, small parts.
 
 import { html, nothing, render } from 'lit-html';
+import { repeat } from 'lit-html/directives/repeat.js';
 import { ApiError } from './api.js';
 import { isLost } from './contact.js';
 import { ago, moment } from './format.js';
@@ -99,30 +100,33 @@ export function messagesView() {
  * Shows a dialog until it is closed. One that has a form closes when that is sent and its work is done; if the work fails, it stays and
  * says why.
  *
+ * While the work runs, the way out reads Cancel only if the work is `stoppable`. Otherwise it reads Close, and the work goes on.
+ *
  * @param {object} parts
  * @param {string} parts.title
  * @param {() => unknown} parts.view
  * @param {string} [parts.action] text of the button that sends the form; without one there is only a way out
- * @param {() => string} [parts.dismiss] gives the text of the button that closes the dialog
+ * @param {() => string} [parts.dismiss] gives the text of the button that closes the dialog while no work runs
  * @param {boolean} [parts.dangerous]
  * @param {boolean} [parts.wide]
- * @param {(form: FormData, closed: AbortSignal) => Promise<void>} [parts.work]
+ * @param {boolean} [parts.stoppable] the work stops at its signal and then fails; a Refusal is shown in place of "Cancelled"
+ * @param {() => string} [parts.unsaved] gives a warning, if any, that the first Escape shows instead of closing the dialog
+ * @param {(form: FormData, cancelled: AbortSignal) => Promise<void>} [parts.work]
  * @returns {() => void} draws it again; input in its form does that too
  */
-export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous = false, wide = false, work }) {
+export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous, wide = false, stoppable, unsaved, work }) {
   const dialog = document.createElement('dialog');
   const id = `dialog-${++dialogs}`;
   dialog.setAttribute('aria-labelledby', id);
   dialog.classList.toggle('large', wide);
   let problem = '';
   let busy = false;
-  const closed = new AbortController();
+  const cancelled = new AbortController();
 
   /** @param {SubmitEvent} event */
   const submit = async (event) => {
     event.preventDefault();
-    if (!work || busy) {
-      dialog.close();
+    if (busy) {
       return;
     }
     const form = new FormData(/** @type {HTMLFormElement} */ (event.target));
@@ -130,11 +134,14 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
     problem = '';
     draw();
     try {
-      await work(form, closed.signal);
+      await work?.(form, cancelled.signal);
+      busy = false;
       dialog.close();
     } catch (error) {
       problem = why(error);
-      if (!dialog.open) {
+      if (cancelled.signal.aborted && !(error instanceof Refusal)) {
+        say(t('cancelled'));
+      } else if (!dialog.open) {
         say(problem, true);
       }
     }
@@ -148,9 +155,9 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
         <h2 id=${id}>${title}</h2>
         ${view()} ${problem ? html`<p class="problem" role="alert">${problem}</p>` : nothing}
         <footer>
-          <small role="status">${busy ? t('sql_running') : nothing}</small>
+          <small role="status">${busy ? t(stoppable ? 'sql_running' : 'goes_on') : nothing}</small>
           <button type="button" class=${action ? 'quiet' : 'primary'} @click=${() => dialog.close()}>
-            ${dismiss()}
+            ${busy ? t(stoppable ? 'cancel' : 'close') : dismiss()}
           </button>
           ${action
             ? html`<button type="submit" class=${dangerous ? 'danger' : 'primary'} ?disabled=${busy}>${action}</button>`
@@ -160,8 +167,18 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
       dialog,
     );
 
+  dialog.addEventListener('cancel', (event) => {
+    const warning = !busy && unsaved?.();
+    if (warning && warning !== problem) {
+      event.preventDefault();
+      problem = warning;
+      draw();
+    }
+  });
   dialog.addEventListener('close', () => {
-    closed.abort();
+    if (busy && stoppable) {
+      cancelled.abort();
+    }
     dialog.remove();
   });
   document.body.append(dialog);
@@ -218,12 +235,26 @@ export function emptyView(title, hint, action) {
 }
 
 /**
+ * Draws a list by key, so that a tick, a typed text or the focus stays with its item when the list changes. Every list with a
+ * control or a link needs this.
+ *
+ * @template T
+ * @param {Iterable<T>} items
+ * @param {(item: T, index: number) => unknown} keyOf
+ * @param {(item: T, index: number) => unknown} view
+ */
+export function byKey(items, keyOf, view) {
+  return repeat(items, keyOf, view);
+}
+
+/**
  * A table whose first column has names.
  *
  * @param {string[]} headings names of texts; the column "actions" is for buttons
  * @param {unknown[][]} rows
+ * @param {unknown[]} [keys] one for each row, if the rows have a control or a link
  */
-export function listView(headings, rows) {
+export function listView(headings, rows, keys) {
   /** @param {unknown} cell @param {number} i */
   const cellView = (cell, i) =>
     i === 0 || headings[i] === 'actions'
@@ -233,7 +264,7 @@ export function listView(headings, rows) {
     <thead>
       <tr>${headings.map((name) => html`<th scope="col"><span class=${name === 'actions' ? 'unseen' : ''}>${t(name)}</span></th>`)}</tr>
     </thead>
-    <tbody>${rows.map((row) => html`<tr>${row.map(cellView)}</tr>`)}</tbody>
+    <tbody>${byKey(rows, (_, i) => keys?.[i] ?? i, (row) => html`<tr>${row.map(cellView)}</tr>`)}</tbody>
   </table>`;
 }
 

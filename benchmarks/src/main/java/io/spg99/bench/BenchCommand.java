@@ -39,6 +39,7 @@ import picocli.CommandLine.Spec;
             ScaleBench.class,
             StorageBench.class,
             StormBench.class,
+            SummaryBench.class,
             TemplateBench.class,
             ThreadsBench.class,
             UpgradeBench.class,

@@ -1,5 +1,7 @@
 package io.spg99.bench;
 
+import io.spg99.cluster.input.UserError;
+import io.spg99.tests.process.MeasuredBuild;
 import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -18,7 +20,10 @@ abstract class Benchmark implements Runnable {
     public final void run() {
         checkOptions();
         try (Workspace workspace = Workspace.open(this::removeLeftovers)) {
+            useBuild(MeasuredBuild.find(workspace.directory().resolve("build")));
             measure(workspace.directory());
+        } catch (UserError e) {
+            throw e;
         } catch (Exception e) {
             throw new IllegalStateException("the benchmark failed: " + e, e);
         }
@@ -26,6 +31,12 @@ abstract class Benchmark implements Runnable {
 
     /** Refuses the values of options that cannot be measured. */
     void checkOptions() {}
+
+    /** Says which PostgreSQL is measured. */
+    void useBuild(MeasuredBuild build) throws IOException {
+        System.out.println("all servers run " + build.describe()
+                + (build.binaries().isInstalled() ? "" : "; 'spg99 postgres add' installs a faster build"));
+    }
 
     final void refuseIf(boolean wrong, String message) {
         if (wrong) {

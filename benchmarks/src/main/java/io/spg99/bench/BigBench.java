@@ -28,6 +28,7 @@ final class BigBench extends Benchmark {
         SELECT,
         TPCB,
         WAKE,
+        WOKEN,
         UPLOADS,
         CRASH
     }
@@ -35,7 +36,7 @@ final class BigBench extends Benchmark {
     @Option(
             names = "--rows",
             split = ",",
-            defaultValue = "load,index,scan,select,tpcb,wake,uploads,crash",
+            defaultValue = "load,index,scan,select,tpcb,wake,woken,uploads,crash",
             description = "What to measure (default: ${DEFAULT-VALUE}).")
     private List<Row> rows = List.of();
 
@@ -66,6 +67,9 @@ final class BigBench extends Benchmark {
     @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
     private int seconds = 60;
 
+    @Option(names = "--rounds", description = "Repetitions of each row after the index (default: ${DEFAULT-VALUE}).")
+    private int rounds = 1;
+
     @Option(names = "--rate", description = "Updates a second for the row uploads (default: ${DEFAULT-VALUE}).")
     private int rate = 10000;
 
@@ -75,7 +79,7 @@ final class BigBench extends Benchmark {
     @Override
     void checkOptions() {
         PgBenchTables.megabytes(spec, size);
-        refuseIf(clients < 1 || rate < 1, "--clients and --rate must be at least 1");
+        refuseIf(clients < 1 || rate < 1 || rounds < 1, "--clients, --rate and --rounds must be at least 1");
         refuseIf(seconds < 0 || (delayMillis != null && delayMillis < 0), "--seconds and --delay must not be negative");
         refuseIf(!profile.matches("L[1-5]"), "--profile must be one of L1 to L5");
         refuseIf(rows.isEmpty(), "--rows must name a row");
@@ -125,14 +129,17 @@ final class BigBench extends Benchmark {
             work.index();
         }
         for (Row row : wanted) {
-            switch (row) {
-                case LOAD, INDEX -> {}
-                case SCAN -> work.scan();
-                case SELECT -> work.transactions("select-only", "select-only", clients, duration);
-                case TPCB -> work.transactions("TPC-B", "tpcb-like", clients, duration);
-                case WAKE -> work.scanAfterWake();
-                case UPLOADS -> work.uploads(rate, duration, directory.resolve("updates.sql"));
-                case CRASH -> work.crashAfterLoad();
+            for (int round = 0; round < rounds; round++) {
+                switch (row) {
+                    case LOAD, INDEX -> {}
+                    case SCAN -> work.scan();
+                    case SELECT -> work.transactions("select-only", "select-only", clients, duration);
+                    case TPCB -> work.transactions("TPC-B", "tpcb-like", clients, duration);
+                    case WAKE -> work.scanAfterWake();
+                    case WOKEN -> work.selectAfterWake(clients, duration);
+                    case UPLOADS -> work.uploads(rate, duration, directory.resolve("updates.sql"));
+                    case CRASH -> work.crashAfterLoad();
+                }
             }
         }
     }

@@ -21,6 +21,7 @@ import java.util.concurrent.FutureTask;
  */
 final class BigWork {
 
+    private static final String CACHE_LIMIT = "SELECT limit_bytes >> 20 FROM spg99.cache";
     private static final String COMMIT = "UPDATE pgbench_branches SET bbalance = (%s) WHERE bid = 1";
 
     @FunctionalInterface
@@ -68,9 +69,7 @@ final class BigWork {
         server.start();
         System.out.printf(
                 "pgbench's scale %d, profile %s, disk cache of %s MiB%n",
-                scale,
-                ask(ours, "SELECT profile FROM spg99.status"),
-                ask(ours, "SELECT limit_bytes >> 20 FROM spg99.cache"));
+                scale, ask(ours, "SELECT profile FROM spg99.status"), ask(ours, CACHE_LIMIT));
         settle(ours);
     }
 
@@ -127,6 +126,13 @@ final class BigWork {
         settle(stock);
         print(row, base, ours.pgbench().run(clients, duration, options).tps(), "tps");
         settle(ours);
+    }
+
+    /** The clients' logins wake the database. The stock server keeps running, with the kernel's cache. */
+    void selectAfterWake(int clients, Duration duration) throws Exception {
+        database.rest();
+        settle(ours);
+        transactions("select-only after a wake", "select-only", clients, duration);
     }
 
     /** The baseline is the stock server's WAL with its full-page images, which an archive would get. */
@@ -194,10 +200,11 @@ final class BigWork {
         }
     }
 
-    private static void print(String row, double base, double value, String unit) {
+    /** The cache's limit changes with the free space of the disk, and decides many figures. */
+    private void print(String row, double base, double value, String unit) throws SQLException {
         System.out.printf(
-                "%-26s stock %9.1f %-5s SPG99 %9.1f %-5s ratio %s%n",
-                row, base, unit, value, unit, Ratio.text(value, base));
+                "%-26s stock %9.1f %-5s SPG99 %9.1f %-5s ratio %s, cache limit %s MiB%n",
+                row, base, unit, value, unit, Ratio.text(value, base), ask(ours, CACHE_LIMIT));
     }
 
     private static void printLag(DemoStatus status) {

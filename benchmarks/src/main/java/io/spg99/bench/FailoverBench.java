@@ -1,6 +1,7 @@
 package io.spg99.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.cluster.input.UserError;
 import io.spg99.tests.process.MachineCluster;
 import io.spg99.tests.process.Machines;
 import java.io.IOException;
@@ -104,7 +105,7 @@ final class FailoverBench extends Benchmark {
     @Override
     void measure(Path directory) throws Exception {
         if (!Machines.allowed()) {
-            throw new IllegalStateException("needs root, for network namespaces");
+            throw new UserError("this benchmark needs root, for network namespaces");
         }
         System.out.println("starting eight nodes and PostgreSQL with a standby in " + directory);
         try (MachineCluster cluster = startCluster(directory.resolve("cluster"))) {

@@ -2,6 +2,7 @@ package io.spg99.bench;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.Programs;
+import io.spg99.tests.process.MeasuredBuild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +116,8 @@ final class PgBench {
     }
 
     private String run(List<String> arguments, Duration limit) throws IOException {
-        List<String> command = new ArrayList<>(List.of("pgbench"));
+        List<String> command =
+                new ArrayList<>(List.of(MeasuredBuild.client("pgbench").toString()));
         command.addAll(arguments);
         return Programs.run(command, environment, "", limit);
     }

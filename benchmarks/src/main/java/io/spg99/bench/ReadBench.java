@@ -90,7 +90,7 @@ final class ReadBench extends Benchmark {
         Cache(LocalPostgres original, ReadThroughLibrary library, Path directory) throws IOException {
             Path shared = directory.resolveSibling(directory.getFileName() + "-map");
             SortedMap<RelationFile, Integer> sizes = new TreeMap<>();
-            server = original.withoutRelations(directory, library.environment(shared, directory), sizes);
+            server = original.withoutRelations(directory, library.environment(shared, original.data()), sizes);
             server.set("shared_buffers", "32MB");
             ReadThrough.prepare(shared, server.user(), sizes, ReadThroughSettings.DEFAULT);
             agent = ReadThrough.open(

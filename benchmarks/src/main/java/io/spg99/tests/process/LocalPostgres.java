@@ -50,13 +50,13 @@ public final class LocalPostgres implements AutoCloseable {
         this.port = port;
     }
 
-    /** Makes a cluster in a new directory, with PostgreSQL's own settings. */
+    /** Makes a cluster in a new directory, with the {@link MeasuredBuild} and PostgreSQL's own settings. */
     public static LocalPostgres create(Path directory) throws IOException {
         for (Path path : List.of(directory.getParent() == null ? directory : directory.getParent(), directory)) {
             Files.createDirectories(path);
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
         }
-        return create(directory, PostgresBinaries.unpack(directory));
+        return create(directory, MeasuredBuild.find(directory).binaries());
     }
 
     /** Does the same with another build, in a directory that PostgreSQL's user can reach. It has no page checksums. */
@@ -146,9 +146,7 @@ public final class LocalPostgres implements AutoCloseable {
      * @param directory its own, new
      */
     public LocalPostgres baseBackup(Path directory, Duration limit) throws IOException {
-        Path program = Program.find("pg_basebackup")
-                .orElseThrow(
-                        () -> new IOException("the program pg_basebackup, version 17 or newer, is not on the PATH"));
+        Path program = MeasuredBuild.client("pg_basebackup");
         Path copy = user.createPrivateDirectory(directory).resolve("data");
         Programs.run(
                 List.of(

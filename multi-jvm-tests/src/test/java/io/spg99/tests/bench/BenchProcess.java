@@ -30,7 +30,7 @@ final class BenchProcess {
         return start(arguments, Map.of());
     }
 
-    private static Process start(List<String> arguments, Map<String, String> environment) throws IOException {
+    static Process start(List<String> arguments, Map<String, String> environment) throws IOException {
         // The locale decides how the figures are printed.
         return JavaProcess.start(
                 List.of(),
@@ -51,7 +51,7 @@ final class BenchProcess {
                     form,
                     start(
                             form.arguments(),
-                            form == SmallestForm.UPGRADE
+                            form == SmallestForm.UPGRADE || form == SmallestForm.SUMMARY
                                     ? InstalledTools.withBothVersions(builds.resolve("builds"))
                                     : Map.of()));
         } finally {
@@ -97,7 +97,7 @@ final class BenchProcess {
             case BRANCH, REMOTE, REMOTE_WRITES, IDLE_NODES -> assumeInstalled("minio");
             case IMPORT -> assumeInstalled("pg_dump");
             case EACH -> assumeInstalled("psql");
-            case FAILOVER -> assumeTrue(Machines.allowed(), "needs root, for network namespaces");
+            case FAILOVER, SUMMARY -> assumeTrue(Machines.allowed(), "needs root, for network namespaces");
             default -> {}
         }
     }

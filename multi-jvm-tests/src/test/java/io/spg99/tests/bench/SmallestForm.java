@@ -17,6 +17,7 @@ enum SmallestForm {
             PostgreSQL, local directory # # #
             confined to not confined: #
             with shared roles to without: #
+            all servers run PostgreSQL #
             postgres #"""),
     LARGE(Subject.WAKES, "large --gigabytes 1 --rounds 1 --warm-up 0", """
             wake to a row, median, ms # # #
@@ -142,10 +143,11 @@ enum SmallestForm {
             scale 1, profile L2, disk cache of # MiB
             load stock # s SPG99 # s ratio #
             vacuum and index stock # s SPG99 # s ratio #
-            scan stock # s SPG99 # s ratio #
+            scan stock # s SPG99 # s ratio #, cache limit # MiB
             select-only stock # tps SPG99 # tps ratio #
             TPC-B stock # tps SPG99 # tps ratio #
             scan after a wake stock # s SPG99 # s ratio #
+            select-only after a wake stock # tps SPG99 # tps ratio #, cache limit # MiB
             upload for each update stock # bytes SPG99 # bytes ratio #
             # bytes were uploaded for each byte of WAL
             crash at the end of a load stock # s SPG99 # s ratio #
@@ -256,7 +258,16 @@ enum SmallestForm {
             with a standby, PostgreSQL crashes: pause median # ms, longest # ms; then # of the earlier rate
             with a standby, its power fails: pause median # ms, longest # ms; then # of the earlier rate
             the standby took over in # of 2 faults
-            stock, promoted by hand: pause median # ms, longest # ms; then # of the earlier rate""");
+            stock, promoted by hand: pause median # ms, longest # ms; then # of the earlier rate"""),
+    SUMMARY(Subject.CLUSTERS, "summary --trial", """
+            Both sides run PostgreSQL # (build #-icu#-lz4).
+            until its first row | # ms | # ms to start it
+            after a wake | # tps | # tps with a warm cache |
+            over TLS | # tps | # tps with three standbys; # alone
+            for 40 s | # rows/s | # rows/s with three standbys; # alone |
+            until its first row | # ms | # ms for `pg_basebackup`
+            until the next row | # ms | # ms |
+            until the next commit | # ms | # ms to promote a standby""");
 
     /** Each has one test class. The classes cost about the same CPU time. */
     enum Subject {

@@ -1,0 +1,119 @@
+package io.spg99.bench;
+
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.node.BuildVersion;
+import io.spg99.tests.process.JavaProcess;
+import io.spg99.tests.process.MeasuredBuild;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Runs other benchmarks, each in a JVM of its own, and prints the README's table. Their own output goes to standard error.
+ */
+@Command(
+        name = "summary",
+        footer = {"spg99 bench summary", "spg99 bench summary --rows wake,tpcb"},
+        description = "The headline figures as a Markdown table, in up to 30 minutes. Needs an added PostgreSQL build.")
+final class SummaryBench extends Benchmark {
+
+    /** This limit only ends a benchmark that hangs. */
+    private static final int ROW_LIMIT_MINUTES = 15;
+
+    private static final String FAILURE = "spg99: failed: the benchmark failed: ";
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "What to measure: wake, woken, tpcb, writes, branch, crash, failover (default: all)."
+                    + " The last needs root.")
+    private Set<SummaryRow> rows = EnumSet.allOf(SummaryRow.class);
+
+    @Option(names = "--trial", description = "Use tiny sizes, to see that each row runs. The figures mean nothing.")
+    private boolean trial;
+
+    @Override
+    void useBuild(MeasuredBuild build) throws IOException {
+        if (!build.binaries().isInstalled()) {
+            throw new UserError("the summary needs an optimized PostgreSQL, and the bundled one is not:"
+                    + " run 'spg99 postgres add', or 'spg99 postgres add /usr' for Debian's packages");
+        }
+        System.out.printf(
+                "%sSPG99 %s on %d CPUs (%s) with %.0f GiB of memory. Both sides run %s.%n",
+                trial ? "**A trial with tiny sizes, whose figures mean nothing.** " : "",
+                BuildVersion.read().orElse("(not packaged)"),
+                Runtime.getRuntime().availableProcessors(),
+                field("/proc/cpuinfo", "model name", System.getProperty("os.arch")),
+                Double.parseDouble(field("/proc/meminfo", "MemTotal", "0").replace("kB", "")) / (1 << 20),
+                build.describe());
+    }
+
+    private static String field(String file, String name, String otherwise) throws IOException {
+        return Files.readAllLines(Path.of(file)).stream()
+                .filter(line -> line.startsWith(name))
+                .map(line -> line.substring(line.indexOf(':') + 1).strip())
+                .findFirst()
+                .orElse(otherwise);
+    }
+
+    @Override
+    void measure(Path directory) throws InterruptedException {
+        StringBuilder table = new StringBuilder("\n| measurement | SPG99 | stock PostgreSQL |\n|---|---|---|\n");
+        List<String> failed = new ArrayList<>();
+        for (SummaryRow row : EnumSet.copyOf(rows)) {
+            String cells;
+            try {
+                cells = row.cells(outputOf(row.command(trial)));
+            } catch (IOException | IllegalStateException e) {
+                failed.add(row.name().toLowerCase(Locale.ROOT));
+                cells = "**not measured:** " + String.valueOf(e.getMessage()).replace("|", "\\|") + " |";
+            }
+            table.append("| %s | %s |\n".formatted(row.label, cells));
+        }
+        System.out.print(table);
+        if (!failed.isEmpty()) {
+            throw new UserError("some rows were not measured; repeat them with --rows " + String.join(",", failed));
+        }
+    }
+
+    private static String outputOf(List<String> command) throws IOException, InterruptedException {
+        System.err.println("# spg99 " + String.join(" ", command));
+        long began = System.nanoTime();
+        // The figures are read with a decimal point.
+        Process process = JavaProcess.start(
+                List.of("-Duser.language=en", "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir")), command);
+        CompletableFuture<Boolean> hangs = process.onExit()
+                .thenApply(ended -> false)
+                .completeOnTimeout(true, ROW_LIMIT_MINUTES, TimeUnit.MINUTES)
+                .thenApply(late -> late && process.toHandle().destroy());
+        String output;
+        try (BufferedReader lines = process.inputReader()) {
+            output = lines.lines().peek(System.err::println).collect(Collectors.joining("\n"));
+        }
+        int status = process.waitFor();
+        System.err.printf("# it took %.0f s%n", (System.nanoTime() - began) / 1e9);
+        if (hangs.join()) {
+            throw new IOException("the benchmark did not end within " + ROW_LIMIT_MINUTES + " minutes");
+        }
+        if (status != 0) {
+            throw new IOException(output.lines()
+                    .filter(line -> line.startsWith("spg99: "))
+                    .map(line -> line.replace(FAILURE, "").replace("spg99: ", ""))
+                    .findFirst()
+                    .orElse("the benchmark ended with code " + status));
+        }
+        return output;
+    }
+}

@@ -265,6 +265,7 @@ class PostgresBuildsIT {
     @Test
     void givenAnAddedBuild_whenTheDoctorRuns_thenItNamesTheVersionAndWarnsUnlessThatIsCurrent() throws Exception {
         create("{\"name\":\"examined\"}");
+        create("{\"name\":\"a_bundled_one\",\"postgres_build\":\"bundled\"}");
         int version = Integer.parseInt(sql("examined", "SHOW server_version_num")) % 100;
         int bundled = Integer.parseInt(PostgresBinaries.bundledVersion().substring("17.".length()));
 
@@ -281,6 +282,9 @@ class PostgresBuildsIT {
 
         assertContains(said, "the build " + added);
         assertContains(said, "the build 18-icu");
+        assertContains(said, "demo/a_bundled_one");
+        assertContains(said, "--postgres-build " + added);
+        assertFalse(said.contains("demo/examined") || said.contains("new databases run on the bundled"), said);
         String pgvector = sql("examined", "SELECT default_version FROM pg_available_extensions WHERE name = 'vector'");
         assertEquals(
                 pgvector.matches("0\\.8\\.[0-2]"),

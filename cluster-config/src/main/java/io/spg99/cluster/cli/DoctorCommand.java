@@ -25,9 +25,10 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 doctor}. */
 @Command(
         name = "doctor",
-        description = "Check names, peers, clocks, ports, the bucket, disks, memory, cgroups and certificates, and say"
-                + " what to change. It works before the first start and beside a running node. The exit code is 1 if it finds a"
-                + " problem.",
+        description =
+                "Check names, peers, clocks, ports, the bucket, disks, memory, cgroups, PostgreSQL builds and certificates, and say"
+                        + " what to change. It works before the first start and beside a running node. The exit code is 1 if it finds a"
+                        + " problem.",
         footer = {"spg99 doctor --config node.conf", "spg99 doctor --data trial -o json"},
         mixinStandardHelpOptions = true,
         sortOptions = false)

@@ -40,6 +40,7 @@ public final class Doctor {
         checks.add(new CgroupCheck(target));
         checks.add(new ConfinementCheck(target));
         checks.add(new BuildCheck(target, BuildDirectories.ofThisProcess()));
+        checks.add(new BundledBuildCheck(target, BuildDirectories.ofThisProcess()));
         checks.add(new CertificateCheck(target, clock));
         return run(checks, LIMIT);
     }

@@ -4,7 +4,7 @@ updates:
     directory: /
     schedule: {interval: weekly}
     groups:
-      # Pekko refuses to start with mixed versions. CONTRIBUTING.md names the tests to run after its upgrade.
+      # Pekko refuses to start with mixed versions. docs/internals/testing.md names the tests to run after its upgrade.
       pekko:
         patterns: ["org.apache.pekko:*"]
       # Netty's native library must have the version that Netty expects.

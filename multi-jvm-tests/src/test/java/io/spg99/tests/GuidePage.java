@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Turns the examples of a page into one shell script. CONTRIBUTING.md describes the comments that a page can have. */
+/** Turns the examples of a page into one shell script. docs/internals/testing.md describes the comments that a page can have. */
 final class GuidePage {
 
     /** The languages of output and of files, which nobody runs. */

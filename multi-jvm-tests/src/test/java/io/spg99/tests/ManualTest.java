@@ -53,8 +53,11 @@ class ManualTest {
     private static final Pattern SETTINGS_FILE = Pattern.compile("(?m)\\A(?:#.*\n)*spg99[\\w.-]* *[{=]");
 
     private static List<Path> pages() throws IOException {
-        List<Path> pages = new ArrayList<>(
-                List.of(ROOT.resolve("README.md"), ROOT.resolve("CHANGELOG.md"), ROOT.resolve("CONTRIBUTING.md")));
+        List<Path> pages = new ArrayList<>(List.of(
+                ROOT.resolve("README.md"),
+                ROOT.resolve("CHANGELOG.md"),
+                ROOT.resolve("CONTRIBUTING.md"),
+                ROOT.resolve("SECURITY.md")));
         try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
             docs.filter(page -> page.toString().endsWith(".md")).sorted().forEach(pages::add);
         }
@@ -176,6 +179,17 @@ class ManualTest {
                     .forEach(name -> missing.add(ROOT.relativize(page) + ": " + name));
         }
         assertEquals(List.of(), missing);
+    }
+
+    @Test
+    void theReadmeIsShort_andLeavesTheIndexToTheManual() throws IOException {
+        Path readme = ROOT.resolve("README.md");
+        List<String> links = found(LINK, readme).stream()
+                .filter(link -> link.startsWith("docs/"))
+                .toList();
+
+        assertTrue(links.size() <= 10, links::toString);
+        assertTrue(Files.readAllLines(readme).size() <= 110, "the README must fit on three screens");
     }
 
     @Test

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Sends random statements about roles and databases to SPG99 and to one stock server. Both must give the same SQLSTATE,
- * logins and rights, except for a {@link RoleDifference}. CONTRIBUTING.md explains the system properties.
+ * logins and rights, except for a {@link RoleDifference}. docs/internals/testing.md explains the system properties.
  */
 @Slow
 @ExtendWith(SharedDev.class)

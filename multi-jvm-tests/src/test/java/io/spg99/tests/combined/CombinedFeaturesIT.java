@@ -27,7 +27,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Runs one {@link Scenario} for each seed, all on one platform. CONTRIBUTING.md explains the system properties. */
+/** Runs one {@link Scenario} for each seed, all on one platform. docs/internals/testing.md explains the system properties. */
 @Slow
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -1,4 +1,4 @@
-/** What holds for the tests of every module. CONTRIBUTING.md describes the tiers. */
+/** What holds for the tests of every module. docs/internals/testing.md describes the tiers. */
 @NullMarked
 package io.spg99.testing.rules;
 

@@ -43,6 +43,8 @@ let loginProblem = '';
 let sessionProblem;
 /** Each link is scrolled to only once for a page, so that the user can scroll away. */
 const revealed = new Set();
+/** Whether a page has replaced another since the last drawing. */
+let hasNavigated = false;
 
 /** @returns {[string, URLSearchParams]} what stands behind the # */
 function address() {
@@ -80,6 +82,7 @@ function openPage() {
   if (session !== 'in') {
     return;
   }
+  hasNavigated = !!page;
   page?.close();
   page = pageFor();
   page.open();
@@ -196,8 +199,7 @@ function openFinder() {
 }
 
 function changeLanguage() {
-  switchLanguage();
-  update();
+  return attempt(() => switchLanguage().then(update));
 }
 
 async function logout() {
@@ -226,6 +228,26 @@ function toContent(event) {
   document.getElementById('main')?.focus();
 }
 
+let title = '';
+
+function showTitle() {
+  const [first] = address()[0].split('/');
+  const listed = first === 'deleted' ? 'recently_deleted' : (MENU.find(({ name }) => name === first) ?? MENU[0]).name;
+  const name = page?.title?.() ?? t(session === 'out' ? 'login' : listed);
+  if (name !== title) {
+    title = name;
+    document.title = `${name} · SPG99`;
+  }
+}
+
+/** If the link that opened a page is gone, the keyboard goes on in that page, and not at the menu. */
+function keepFocus() {
+  if (hasNavigated && document.activeElement === document.body) {
+    document.getElementById('main')?.focus({ preventScroll: true });
+  }
+  hasNavigated = false;
+}
+
 let drawn = true;
 
 /** Several changes are drawn together. */
@@ -236,6 +258,8 @@ function draw() {
       drawn = true;
       render(view(), document.body);
       revealCurrentLinks();
+      showTitle();
+      keepFocus();
     });
   }
 }

@@ -1,13 +1,15 @@
-// The tree of branches in the tab History.
+// The tree of branches that a database belongs to, and the dialog that switches between them.
 
 import { html, nothing } from 'lit-html';
-import { addressOf, get } from './api.js';
+import { repeat } from 'lit-html/directives/repeat.js';
+import { get } from './api.js';
 import { familyOf, shortened } from './family.js';
 import { count, moment } from './format.js';
 import * as live from './live.js';
-import { requiredScriptButton } from './required-script.js';
-import { branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from './ui.js';
+import { partAddress } from './tabs.js';
+import { ask, branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from './ui.js';
 import { t } from './words.js';
+import './words-history.js';
 
 /** @typedef {import('./types.js').Database} Database */
 
@@ -22,9 +24,10 @@ const ROWS_AT_ONCE = 15;
 const SOON_MS = 500;
 
 export class BranchTree {
-  /** @param {string} tenant */
-  constructor(tenant) {
+  /** @param {string} tenant @param {() => void} [redraw] */
+  constructor(tenant, redraw = update) {
     this.tenant = tenant;
+    this.redraw = redraw;
     /** @type {Database[]} */
     this.databases = [];
     this.isComplete = false;
@@ -56,7 +59,7 @@ export class BranchTree {
     const isRestoring = this.databases.some((one) => one.name === name && one.restoring);
     if (kind === 'state' && !isRestoring && from !== 'creating' && !['creating', 'deleted'].includes(to)) {
       this.databases = this.databases.map((one) => (one.name === name ? { ...one, state: to } : one));
-      update();
+      this.redraw();
     } else {
       this.soon ??= setTimeout(() => this.load(), SOON_MS);
     }
@@ -80,7 +83,7 @@ export class BranchTree {
     } catch (error) {
       this.problem = error;
     }
-    update();
+    this.redraw();
   }
 
   /** @param {Database} parent */
@@ -88,39 +91,39 @@ export class BranchTree {
     return this.databases.filter(({ parent_id }) => parent_id === parent.id);
   }
 
-  /** @param {Database} database whose page this is */
-  view(database) {
+  /** @param {Database} database whose page this is @param {string} part the page of each branch that the links open */
+  view(database, part) {
     const family = familyOf(this.databases, database);
     const { shown, hidden } = shortened(family, { search: this.searched, limit: this.limit, always: database.id });
     /** @param {Partial<BranchTree>} change */
     const set = (change) => {
       Object.assign(this, change);
-      update();
+      this.redraw();
     };
-    return html`<section class="card branches">
-      <h2>${t('lane_branch')}</h2>
-      ${
-        family.length > ROWS_AT_ONCE || this.searched
-          ? html`<input type="search" placeholder=${t('search_branches')} aria-label=${t('search_branches')}
+    return html`${
+      family.length > ROWS_AT_ONCE || this.searched
+        ? html`<input type="search" placeholder=${t('search_branches')} aria-label=${t('search_branches')}
             @input=${(/** @type {Event} */ event) => set({ searched: inputValue(event) })} />`
-          : nothing
-      }
-      <ul class="events">${shown.map((row) => this.rowView(row, database))}</ul>
+        : nothing
+    }
+      <ul class="events">${repeat(
+        shown,
+        ({ id }) => id,
+        (row) => this.rowView(row, database, part),
+      )}</ul>
       ${family.length === 1 && this.isComplete ? html`<p class="hint">${t('no_branches')}</p>` : nothing}
-      ${hidden > 0 ? html`<button class="quiet" @click=${() => set({ limit: this.limit + 100 })}>${t('more_branches', { count: count(hidden) })}</button>` : nothing}
+      ${hidden > 0 ? html`<button type="button" class="quiet" @click=${() => set({ limit: this.limit + 100 })}>${t('more_branches', { count: count(hidden) })}</button>` : nothing}
       ${this.databases.length >= MAX_DATABASES ? html`<p class="hint">${t('tree_cut', { count: count(MAX_DATABASES) })}</p>` : nothing}
-      ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
-      ${requiredScriptButton(database)}
-    </section>`;
+      ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}`;
   }
 
-  /** @param {import('./lineage.js').TreeRow} row @param {Database} current */
-  rowView({ name, depth, database }, current) {
+  /** @param {import('./lineage.js').TreeRow} row @param {Database} current @param {string} part */
+  rowView({ name, depth, database }, current, part) {
     return html`<li aria-level=${depth + 1} aria-current=${database?.id === current.id}>
       <div class=${depthClass(depth)}>
         ${
           database
-            ? html`<p><a href="${addressOf(database)}/history">${name}</a> ${branchTagsView(database)}</p>
+            ? html`<p><a href=${partAddress(database, part)}>${name}</a> ${branchTagsView(database)}</p>
               ${database.branched_at ? html`<small>${t('as_of', { moment: moment(database.branched_at) })}</small>` : nothing}`
             : html`<p>${name} ${this.isComplete ? html`<small class="tag">${t('u_deleted')}</small>` : nothing}</p>`
         }
@@ -128,4 +131,19 @@ export class BranchTree {
       ${database ? stateView(shownState(database)) : nothing}
     </li>`;
   }
+}
+
+/** Opens the same page of another branch. @param {Database} database @param {string} part */
+export async function askToSwitch(database, part) {
+  let redraw = () => {};
+  const tree = new BranchTree(database.tenant, () => redraw());
+  const onClick = (/** @type {Event} */ event) => /** @type {Element} */ (event.target).closest('a')?.closest('dialog')?.close();
+  // Enter in the search field would close the dialog.
+  const onKey = (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault();
+  redraw = ask({
+    title: t('switch_branch'),
+    dismiss: () => t('close'),
+    view: () => html`<div class="branches" @click=${onClick} @keydown=${onKey}>${tree.view(database, part)}</div>`,
+  });
+  await tree.load();
 }

@@ -1,6 +1,7 @@
 // Lines over time. The library comes with the first chart: other pages load without it.
 
 import { milliseconds, size } from './format.js';
+import { localText } from './local-time.js';
 import { language, t } from './words.js';
 import './words-charts.js';
 
@@ -25,6 +26,9 @@ import './words-charts.js';
  */
 
 const HEIGHT = 170;
+
+/** Only these steps give round labels in binary units. */
+const BYTE_STEPS = Array.from({ length: 51 }, (_, power) => 2 ** power);
 
 /** With fewer values than that each is shown as a point: a line needs two. */
 const FEW = 60;
@@ -112,8 +116,6 @@ export class Chart {
     const axis = { stroke: soft, grid, ticks: { show: false }, font: '11px system-ui, sans-serif' };
     const day = 86400;
     const now = () => this.drawing ?? first;
-    /** @param {number} seconds @param {Intl.DateTimeFormatOptions} form */
-    const time = (seconds, form) => new Date(seconds * 1000).toLocaleString(language, form);
     /** Where nobody points, the newest that is known is told. @param {number | null} at */
     const shown = (at) => at ?? now().times.findLastIndex((_, i) => now().lines.some(({ values }) => values[i] !== null));
     return {
@@ -133,18 +135,18 @@ export class Chart {
           values: (plot, splits) =>
             splits.map((at) =>
               now().times.length * now().step > day
-                ? time(at, { day: 'numeric', month: 'short' })
-                : time(at, { hour: '2-digit', minute: '2-digit' }),
+                ? new Date(at * 1000).toLocaleDateString(language, { day: 'numeric', month: 'short' })
+                : localText(at * 1000).slice(11, 16),
             ),
         },
-        { ...axis, size: 58, space: 34, values: (plot, splits) => splits.map((value) => now().format(value)) },
+        { ...axis, size: 64, space: 34, ...(first.format === bytes ? { incrs: BYTE_STEPS } : {}), values: (plot, splits) => splits.map((value) => now().format(value)) },
       ],
       series: [
         {
           label: t('when'),
           value: (plot, value, series, at) => {
             const seconds = now().times[shown(at)];
-            return seconds === undefined ? '' : time(seconds, now().times.length * now().step > day ? { dateStyle: 'short', timeStyle: 'short' } : { timeStyle: 'medium' });
+            return seconds === undefined ? '' : localText(seconds * 1000);
           },
         },
         ...first.lines.map(({ label, colour: name, limit, values }, i) => ({

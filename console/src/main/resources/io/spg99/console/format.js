@@ -43,20 +43,16 @@ export function moment(time) {
 
 /**
  * @param {number | null | undefined} bytes
- * @returns {string} like "1.2 GB"
+ * @returns {string} like "1.2 GiB". The units are binary, as those of the sizes L1 to L5 are.
  */
 export function size(bytes) {
   if (bytes === null || bytes === undefined) {
     return '–';
   }
-  const units = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  return new Intl.NumberFormat(language, {
-    style: 'unit',
-    unit: units[power],
-    unitDisplay: power === 0 ? 'long' : 'short',
-    maximumSignificantDigits: 3,
-  }).format(bytes / 1000 ** power);
+  const units = t('size_units').split(' ');
+  // The next unit begins at 1000, so that three digits are enough.
+  const power = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes) / 999.5) / 10) + 1));
+  return `${new Intl.NumberFormat(language, { maximumSignificantDigits: 3 }).format(bytes / 1024 ** power)} ${units[power]}`;
 }
 
 /** @param {number} value */

@@ -62,7 +62,7 @@ export function placementView(database, groups, moved) {
     <h2>${t('safekeeper_group')}</h2>
     <div class="row">
       <p>${t('group_of_database', { group: database.safekeeper_group })} ${targets.length > 0 ? nothing : t('group_no_other')}</p>
-      ${may('can_scale') ? html`<button class="quiet" ?disabled=${!canMove} @click=${() => askToMove(database, targets, moved)}>${t('group_move')}</button>` : nothing}
+      ${may('can_scale') ? html`<button type="button" class="quiet" ?disabled=${!canMove} @click=${() => askToMove(database, targets, moved)}>${t('group_move')}</button>` : nothing}
     </div>
   </section>`;
 }

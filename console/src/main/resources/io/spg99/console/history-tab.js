@@ -169,7 +169,7 @@ export class HistoryPage {
       ${figuresView(database, history)} ${this.chooserView(database, history)}
       <div class="columns">
         <div>${this.commitsView(history)}</div>
-        <div>${this.points.view(this.typed, (name) => this.choosePoint(name))} ${this.restoresView(database, history)} ${this.tree.view(database)}</div>
+        <div>${this.points.view(this.typed, (name) => this.choosePoint(name))} ${this.restoresView(database, history)}</div>
       </div>`;
   }
 
@@ -331,7 +331,7 @@ function figuresView(database, { earliest }) {
       <div><dt>${t('history_since')}</dt><dd>${ago(earliest)} <small>${moment(earliest)}</small></dd></div>
       <div>
         <dt>${t('history_retention')}</dt>
-        <dd>${retentionText(retention)} ${may('can_scale') ? html`<small><a href=${addressOf(database)}>${t('change_in_settings')}</a></small>` : nothing}</dd>
+        <dd>${retentionText(retention)} ${may('can_scale') ? html`<small><a href="${addressOf(database)}/settings?setting=history_retention">${t('change_in_settings')}</a></small>` : nothing}</dd>
       </div>
       <div><dt>${t('bucket')}</dt><dd>${bucketView(database)}</dd></div>
       <div><dt>${t('live_bytes')}</dt><dd>${size(live)} <small>${t('live_bytes_hint')}</small></dd></div>

@@ -55,7 +55,7 @@ const CHARTS = [
     format: bytes,
     lines: [
       { name: 'm_used', colour: 'accent', read: largest('memory_bytes') },
-      { name: 'm_limit', colour: 'soft', limit: true, read: largest('memory_limit_bytes') },
+      { name: 'm_memory_limit', colour: 'soft', limit: true, read: largest('memory_limit_bytes') },
     ],
   },
   {

@@ -3,8 +3,11 @@
 import { html, nothing } from 'lit-html';
 import { ApiError, addressOf, get, pathOf } from './api.js';
 import { askToDiscard, chosenPoint, deletePreview, keepPreview } from './branching.js';
+import { moment } from './format.js';
 import { momentView } from './history-texts.js';
+import { withStyle } from './later.js';
 import { isPreview } from './lineage.js';
+import { NOW } from './moments.js';
 import { preparedTagsView } from './preparing.js';
 import { askToReset, askToRestore } from './restoring.js';
 import { may } from './rights.js';
@@ -47,15 +50,20 @@ export class Origin {
   /** @param {Database} branch */
   view(branch) {
     const point = chosenPoint(branch);
-    const parentAddress = `${addressOf({ tenant: branch.tenant, name: branch.parent ?? '' })}/history`;
+    const preview = isPreview(branch);
+    const parentAddress = `${addressOf({ tenant: branch.tenant, name: branch.parent ?? '' })}/${preview ? 'history' : 'branches'}`;
     const parent = this.isParentDeleted
       ? html`<b>${branch.parent}</b> <small class="tag">${t('u_deleted')}</small>`
       : html`<a href=${parentAddress}>${branch.parent}</a>`;
-    const preview = isPreview(branch);
     return html`<section class="card origin ${preview ? 'preview' : ''}" aria-label=${t(preview ? 'preview' : 'branch')}>
       <div>
-        <p>${t(preview ? 'origin_preview' : 'origin_branch')} ${parent} ${branchTagsView(branch)} ${preparedTagsView(branch)}</p>
-        ${point ? html`<p>${momentView(point)}</p>` : nothing} ${preview ? html`<p class="hint">${t('preview_is_copy', branch)}</p>` : nothing}
+        <p>
+          ${t(preview ? 'origin_preview' : 'origin_branch')} ${parent}
+          ${!preview && branch.branched_at ? html`<span title="LSN ${branch.branched_lsn}">${t('as_of', { moment: moment(branch.branched_at) })}</span>` : nothing}
+          ${branchTagsView(branch)} ${preparedTagsView(branch)}
+        </p>
+        ${point && (preview || !branch.branched_at) ? html`<p>${momentView(point)}</p>` : nothing}
+        ${preview ? html`<p class="hint">${t('preview_is_copy', branch)}</p>` : nothing}
       </div>
       <div class="chips">${preview ? this.previewActions(branch, this.isParentDeleted ? '#/databases' : parentAddress) : this.branchActions(branch)}</div>
     </section>`;
@@ -64,9 +72,15 @@ export class Origin {
   /** @param {Database} branch */
   branchActions(branch) {
     const reset = () => this.withParent(branch, () => askToReset(branch, () => this.host.load()));
-    return may('can_delete') && may('can_create_db') && !this.isParentDeleted
-      ? html`<button class="quiet" ?disabled=${branch.restoring} @click=${reset}>${t('reset_from_parent')}</button>`
-      : nothing;
+    const compare = () =>
+      this.withParent(branch, (parent) =>
+        attempt(async () => (await withStyle('history.css', import('./schema-diff.js'))).askToCompare(branch, NOW, [parent])),
+      );
+    if (!may('can_create_db') || this.isParentDeleted) {
+      return nothing;
+    }
+    return html`<button class="quiet small" ?disabled=${branch.restoring} @click=${compare}>${t('diff_open')}</button>
+      ${may('can_delete') ? html`<button class="quiet small" ?disabled=${branch.restoring} @click=${reset}>${t('reset_from_parent')}</button>` : nothing}`;
   }
 
   /** @param {Database} preview @param {string} next the address to go to when the preview is gone */

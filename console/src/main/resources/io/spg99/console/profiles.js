@@ -1,7 +1,7 @@
 // The profiles L1 to L5, with the CPU and memory that they have on this platform.
 
 import { get } from './api.js';
-import { count } from './format.js';
+import { count, size } from './format.js';
 import { update } from './ui.js';
 import { t } from './words.js';
 
@@ -18,17 +18,15 @@ export async function loadProfiles() {
 
 /** @param {string} name @returns {string} like "0.5 CPU, 512 MiB"; empty if that is not known */
 export function profileSize(name) {
-  const found = sizes.find((size) => size.name === name);
+  const found = sizes.find((one) => one.name === name);
   if (!found) {
     return '';
   }
-  const mebibytes = found.memory_bytes / 2 ** 20;
-  const memory = mebibytes < 1024 ? t('mib', { count: count(mebibytes) }) : t('gib', { count: count(mebibytes / 1024) });
-  return t('profile_size', { cpus: count(found.cpus), memory });
+  return t('profile_size', { cpus: count(found.cpus), memory: size(found.memory_bytes) });
 }
 
 /** @param {string} name @returns {string} like "L1 (0.5 CPU, 512 MiB)" */
 export function profileText(name) {
-  const size = profileSize(name);
-  return size ? `${name} (${size})` : name;
+  const resources = profileSize(name);
+  return resources ? `${name} (${resources})` : name;
 }

@@ -1,4 +1,4 @@
-// The dialog that compares the present schema of a database with that of its parent, another database or a moment.
+// Compares the present schema of a database with that of its parent, another database or a moment.
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf } from './api.js';
@@ -32,24 +32,27 @@ export function askToCompare(database, moment, others) {
       <datalist id="diff-databases">${others.map(({ name }) => html`<option value=${name}></option>`)}</datalist>
       <p>${momentView(moment)}</p>
       <p class="hint">${t('diff_hint', database)}</p>`,
-    work: async (form, closed) => {
-      const query = new URLSearchParams({ against: String(form.get('against')).trim(), against_at: moment.at });
-      /** @type {Diff} */
-      const diff = await get(`${pathOf(database)}/diff?${query}`);
-      if (!closed.aborted) {
-        ask({ title: t('diff_title', database), view: () => diffView(diff) });
-      }
+    work: async (form) => {
+      const against = String(form.get('against')).trim();
+      const diff = await loadDiff(database, against, moment);
+      ask({ title: t('diff_title', database), view: () => diffView(diff, database.name, against === database.name ? t('diff_earlier', database) : against) });
     },
   });
 }
 
-/** @param {Diff} answer */
-function diffView({ identical, diff, truncated }) {
+/** @param {Database} database @param {string} against @param {import('./moments.js').Moment} moment of the old side @returns {Promise<Diff>} */
+export function loadDiff(database, against, moment) {
+  return get(`${pathOf(database)}/diff?${new URLSearchParams({ against, against_at: moment.at })}`);
+}
+
+/** @param {Diff} answer @param {string} name of the new side @param {string} against the old side */
+export function diffView({ identical, diff, truncated }, name, against) {
   if (identical) {
     return html`<p>${t('diff_identical')}</p>`;
   }
   const lines = diff.trimEnd().split('\n');
   const lineView = (/** @type {string} */ line) => html`<span class=${LINE_CLASSES[line[0]] ?? ''}>${line}</span>`;
-  return html`<div class="code diff"><pre tabindex="0">${lines.slice(0, SHOWN_LINES).map(lineView)}</pre>${copyButton(diff)}</div>
+  return html`<p>${t('diff_legend', { name, against })}</p>
+    <div class="code diff"><pre tabindex="0">${lines.slice(0, SHOWN_LINES).map(lineView)}</pre>${copyButton(diff)}</div>
     ${truncated || lines.length > SHOWN_LINES ? html`<p class="hint">${t('diff_cut')}</p>` : nothing}`;
 }

@@ -80,7 +80,7 @@ export class TenantsPage {
     };
     return html`<table class="list">
         <thead>
-          <tr><th>${t('name')}</th><th class="wide">${t('user')}</th><th class="wide">${t('created')}</th><th></th></tr>
+          <tr><th>${t('name')}</th><th class="wide">${t('user')}</th><th class="wide">${t('created')}</th><th><span class="unseen">${t('actions')}</span></th></tr>
         </thead>
         <tbody>
           ${items.map((tenant) => this.rowView(tenant))}

@@ -1,6 +1,6 @@
 // Shapes of what the API answers, for the type checker and for readers: GET /v2/openapi.json has the whole of them.
 
-/** @typedef {{name: string, form: string, choices: string[], default: string | null, fixed: boolean}} Setting */
+/** @typedef {{name: string, group?: string, form: string, choices: string[], default: string | null, fixed: boolean}} Setting */
 
 /**
  * @typedef {object} Database
@@ -27,6 +27,7 @@
  * @property {boolean} autoscale
  * @property {string} min_profile
  * @property {string} max_profile
+ * @property {boolean} [max_profile_chosen]
  * @property {string} pool_mode
  * @property {boolean} logical_replication
  * @property {Slot[]} slots
@@ -409,6 +410,7 @@
  * @property {() => void} open
  * @property {() => void} close
  * @property {() => unknown} view  its template, as it is now
+ * @property {() => string} [title]  without one, the browser's tab has the page's name in the menu
  * @property {() => void} [search]  puts the cursor where one searches
  * @property {() => void} [refresh]  a tab is told that its database was loaded again
  */
@@ -420,7 +422,10 @@
  * @property {string} tenant
  * @property {string} name
  * @property {Database | undefined} database
+ * @property {string} tag of its settings
+ * @property {number | undefined} branches how many it has
  * @property {() => Promise<void>} load
+ * @property {(database: Database, tag: string) => void} show takes a newer record
  */
 
 export {};

@@ -4,8 +4,9 @@ import { html, nothing, svg } from 'lit-html';
 import { get } from './api.js';
 import { bytes } from './charts.js';
 import { moment, size } from './format.js';
+import { localText } from './local-time.js';
 import { emptyView, failedView, loadingView, update } from './ui.js';
-import { language, t } from './words.js';
+import { hasText, language, t } from './words.js';
 
 /** @typedef {import('./types.js').Usage} Usage */
 /** @typedef {import('./types.js').Used} Used */
@@ -104,8 +105,10 @@ export class UsagePage {
     const figure = (name, value, used, limit, of) =>
       html`<div>
         <dt>${t(name)}</dt>
-        <dd>${value}</dd>
-        ${limit ? html`<meter min="0" max=${limit} high=${limit * 0.8} optimum="0" value=${used} aria-label=${t(name)}></meter><small>${t('u_of', { limit: of ?? '' })}</small>` : nothing}
+        <dd>
+          ${value}
+          ${limit ? html`<small>${t('u_of', { limit: of ?? '' })}</small><meter min="0" max=${limit} high=${limit * 0.8} optimum="0" value=${used} aria-label=${t(name)}></meter>` : nothing}
+        </dd>
       </div>`;
     return html`<section class="card">
         <dl class="figures three">
@@ -113,7 +116,7 @@ export class UsagePage {
           ${figure('storage', size(usage.storage_bytes), 0)}
           ${figure('u_egress', size(usage.egress_bytes), usage.egress_bytes, month?.egress_bytes, size(month?.egress_bytes ?? 0))}
         </dl>
-        <p class="hint">${t('u_cu_hint')} ${plan ? t('u_plan', { plan }) : nothing}</p>
+        <p class="hint">${t('u_cu_hint')} ${plan ? t('u_plan', { plan: hasText(`plan_${plan}`) ? t(`plan_${plan}`) : plan }) : nothing}</p>
       </section>
       ${usage.databases.length === 0
         ? emptyView(t('u_nothing'), t('u_nothing_hint'))
@@ -144,8 +147,7 @@ function barsView({ from, to, times }, read, format) {
   const number = Math.max(1, Math.ceil((end - first) / step));
   const largest = Math.max(...times.map(read), Number.MIN_VALUE);
   /** @param {number} at */
-  const name = (at) =>
-    new Date(at).toLocaleString(language, step === DAY_MS ? { dateStyle: 'medium', timeZone: 'UTC' } : { dateStyle: 'medium', timeStyle: 'short' });
+  const name = (at) => (step === DAY_MS ? new Date(at).toISOString().slice(0, 10) : localText(at));
   return html`<div class="bars" aria-hidden="true">
       <svg viewBox="0 0 ${number * 10} 100" preserveAspectRatio="none">
         ${times.map((one) => {

@@ -10,9 +10,9 @@ import java.io.InputStream;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -49,29 +49,17 @@ class ConsoleSourcesTest {
 
     @Test
     void everyLanguageHasEveryTextAndEveryTextThatIsUsedExists() throws IOException {
+        Pattern firstPageKey = Pattern.compile("(?m)^  (\\w+):\\s");
+        Set<String> english = names(firstPageKey, Files.readString(SOURCES.resolve("words-en.js")));
+        assertEquals(english, names(firstPageKey, Files.readString(SOURCES.resolve("words-ru.js"))));
         // The formatter moves a long text to the line after its name.
         Pattern key = Pattern.compile("(?m)^    (\\w+):\\s");
-        Set<String> english = new TreeSet<>();
-        for (String file : List.of(
-                "words.js",
-                "words-access.js",
-                "words-activity.js",
-                "words-audit.js",
-                "words-charts.js",
-                "words-clients.js",
-                "words-cluster.js",
-                "words-data.js",
-                "words-deleting.js",
-                "words-replication.js",
-                "words-groups.js",
-                "words-history.js",
-                "words-jobs.js",
-                "words-monitoring.js",
-                "words-moving-in.js",
-                "words-operations.js")) {
-            String[] languages = Files.readString(SOURCES.resolve(file)).split("\n  ru: \\{", -1);
-            assertEquals(names(key, languages[0]), names(key, languages[1]), file);
-            names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(SOURCES, "words-???*.js")) {
+            for (Path file : files) {
+                String[] languages = Files.readString(file).split("\n  ru: \\{", -1);
+                assertEquals(names(key, languages[0]), names(key, languages[1]), file::toString);
+                names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));
+            }
         }
         assertTrue(english.size() > 100, english::toString);
         try (Stream<Path> files = Files.list(SOURCES)) {

@@ -5,6 +5,12 @@ import static io.spg99.settings.Rule.Trait.FOR_BRANCH_KEYS;
 import static io.spg99.settings.Rule.Trait.GUARDED_WHEN_ON;
 import static io.spg99.settings.Rule.Trait.INHERITED;
 import static io.spg99.settings.Rule.Trait.TENANTS_ONLY_LOWER;
+import static io.spg99.settings.SettingGroup.COMPUTE;
+import static io.spg99.settings.SettingGroup.CONNECTIONS;
+import static io.spg99.settings.SettingGroup.DELETION;
+import static io.spg99.settings.SettingGroup.LIMITS;
+import static io.spg99.settings.SettingGroup.POSTGRES;
+import static io.spg99.settings.SettingGroup.REPLICATION;
 import static io.spg99.settings.ValueType.Choice.PROFILE;
 
 import io.spg99.settings.Rule.Guard;
@@ -17,36 +23,46 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Declares each setting of a database: its type, its default, a sentence for help pages, and its rules. The API,
+ * Declares each setting of a database: its group, its type, its default, a sentence for help pages, and its rules. The API,
  * OpenAPI, the audit log, the client and the Console follow from this list. The names are public and stored, so never
  * rename a constant. CONTRIBUTING.md shows how to add one.
  */
 @SuppressWarnings("ImmutableEnumChecker") // Types and rules are records with unmodifiable lists.
 public enum DatabaseSetting {
     SIZE(
+            COMPUTE,
             PROFILE,
             DatabaseSetting.DERIVED,
             "The size (default: L1, or the smallest size for autoscaling).",
             FOR_BRANCH_KEYS),
     IDLE_TIMEOUT(
+            COMPUTE,
             new ValueType.Timeout(),
             "5m",
             "Stop the database after this long without use: 30s, 5m, 1h, never.",
             FOR_BRANCH_KEYS),
     MIN_PROFILE(
+            COMPUTE,
             PROFILE,
             DatabaseSetting.DERIVED,
             "The smallest size for autoscaling (default: the size).",
             FOR_BRANCH_KEYS),
-    MAX_PROFILE(PROFILE, DatabaseSetting.DERIVED, "The largest size for autoscaling (default: L5).", FOR_BRANCH_KEYS),
-    AUTOSCALE(new ValueType.Flag(), "false", "Whether the size follows the load.", FOR_BRANCH_KEYS),
+    MAX_PROFILE(
+            COMPUTE,
+            PROFILE,
+            DatabaseSetting.DERIVED,
+            "The largest size for autoscaling (default: L5).",
+            FOR_BRANCH_KEYS),
+    AUTOSCALE(COMPUTE, new ValueType.Flag(), "false", "Whether the size follows the load.", FOR_BRANCH_KEYS),
     POOL_MODE(
+            CONNECTIONS,
             new ValueType.Choice(List.of("transaction", "session")),
             "transaction",
             "How long a client keeps a server connection, from its next login.",
             INHERITED,
             FOR_BRANCH_KEYS),
     ROLE_POOL_MODE(
+            CONNECTIONS,
             new ValueType.Choice(List.of("transaction", "session")),
             "session",
             "The pool mode of roles other than the owner, from their next login.",
@@ -54,25 +70,34 @@ public enum DatabaseSetting {
             FOR_BRANCH_KEYS,
             new OldestFormat(7)),
     ALLOWED_ADDRESSES(
+            CONNECTIONS,
             new ValueType.Addresses(),
             "any",
             "The client addresses or CIDR ranges, with commas; or any.",
             INHERITED,
             new WidensAccess("admits more addresses")),
     LOGICAL_REPLICATION(
+            REPLICATION,
             new ValueType.Flag(),
             "false",
             "Whether consumers may stream changes. Off drops all slots.",
             new Guard("can_scale", "drops all slots"),
             new WidensAccess("lets consumers read all changes"),
             new OldestFormat(5)),
-    REPLICAS(new ValueType.Count(5), "0", "The most read replicas that may run: 0 to 5.", new OldestFormat(5)),
+    REPLICAS(
+            REPLICATION,
+            new ValueType.Count(5),
+            "0",
+            "The most read replicas that may run: 0 to 5.",
+            new OldestFormat(5)),
     STANDBY(
+            REPLICATION,
             new ValueType.Flag(),
             "false",
             "Whether a second server follows, and takes over after a crash.",
             new OldestFormat(13)),
     MAX_STORAGE_BYTES(
+            LIMITS,
             ByteLimit.SIZE,
             "none",
             "The most that tables and indexes may take: 10GB, 512MiB, none.",
@@ -81,6 +106,7 @@ public enum DatabaseSetting {
             TENANTS_ONLY_LOWER,
             new OldestFormat(5)),
     MAX_WAL_RATE(
+            LIMITS,
             ByteLimit.RATE,
             "none",
             "The most WAL that the database may write: 20MB/s, none.",
@@ -89,18 +115,21 @@ public enum DatabaseSetting {
             TENANTS_ONLY_LOWER,
             new OldestFormat(5)),
     HISTORY_RETENTION(
+            DELETION,
             new ValueType.Period(),
             "1d",
             "How far back it can be restored: 0, 12h, up to 35d.",
             FOR_BRANCH_KEYS,
             new Guard("can_delete", "deletes older history")),
     EXPIRES_AT(
+            DELETION,
             new ValueType.Expiry(),
             "never",
             "When it is deleted: a time, a duration such as 2d, or never.",
             FOR_BRANCH_KEYS,
             new Guard("can_delete", "deletes the database at that time")),
     SQL_MANAGED(
+            DELETION,
             new ValueType.Flag(),
             "false",
             "Whether SQL in the tenant's other databases may drop or rename it.",
@@ -109,12 +138,14 @@ public enum DatabaseSetting {
             new WidensAccess("lets SQL rename the database"),
             new OldestFormat(7)),
     SHARED_ROLES(
+            CONNECTIONS,
             new ValueType.Flag(),
             "false",
             "Whether it has the roles of the tenant's database postgres.",
             new WidensAccess("admits more roles"),
             new OldestFormat(8)),
     JOBS(
+            POSTGRES,
             new ValueType.Flag(),
             "true",
             "Whether scheduled jobs run. It is off in a branch and after a restore.",
@@ -123,12 +154,14 @@ public enum DatabaseSetting {
             new Guard("can_create_db", "runs the jobs' commands"),
             new OldestFormat(11)),
     PROTECTED(
+            DELETION,
             new ValueType.Flag(),
             "false",
             "Whether every deletion, expiry, reset and rename is refused.",
             new Guard("can_delete", "allows its deletion"),
             new OldestFormat(7)),
     LOCALE(
+            POSTGRES,
             new SortOrder(),
             SortOrder.CODE_POINTS,
             "The sort order of text, fixed at creation: C.UTF-8, en-US, de.",
@@ -137,6 +170,7 @@ public enum DatabaseSetting {
             FOR_BRANCH_KEYS,
             new OldestFormat(7)),
     LC_CTYPE(
+            POSTGRES,
             new ValueType.Choice(List.of(SortOrder.CODE_POINTS, "C")),
             SortOrder.CODE_POINTS,
             "With C, only ASCII letters count as letters. It is fixed at creation.",
@@ -145,6 +179,7 @@ public enum DatabaseSetting {
             FOR_BRANCH_KEYS,
             new OldestFormat(8)),
     PRELOAD_LIBRARIES(
+            POSTGRES,
             new LibraryNames(),
             LibraryNames.NONE,
             "The libraries that the server preloads, with commas; or none.",
@@ -161,12 +196,14 @@ public enum DatabaseSetting {
     public static final List<DatabaseSetting> ALL = List.of(values());
 
     private final String field = name().toLowerCase(Locale.ROOT);
+    private final SettingGroup group;
     private final ValueType type;
     private final String defaultValue;
     private final String description;
     private final List<Rule> rules;
 
-    DatabaseSetting(ValueType type, String defaultValue, String description, Rule... rules) {
+    DatabaseSetting(SettingGroup group, ValueType type, String defaultValue, String description, Rule... rules) {
+        this.group = group;
         this.type = type;
         this.defaultValue = defaultValue;
         this.description = description;
@@ -190,6 +227,10 @@ public enum DatabaseSetting {
     /** The name in the API, in a file of {@code spg99 apply} and in storage. */
     public String field() {
         return field;
+    }
+
+    public SettingGroup group() {
+        return group;
     }
 
     public ValueType type() {

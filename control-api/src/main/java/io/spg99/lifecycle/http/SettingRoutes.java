@@ -37,6 +37,18 @@ record SettingRoutes(ApiSettings platform, ClusterNodes nodes) {
                 Optional.of(platform.initialValue(setting)).filter(value -> !value.equals(DatabaseSetting.DERIVED));
         String form = type.placeholder();
         boolean fixed = setting.is(Rule.Trait.FIXED);
-        return Map.of("name", setting.field(), "form", form, "choices", choices, "default", reset, "fixed", fixed);
+        return Map.of(
+                "name",
+                setting.field(),
+                "group",
+                setting.group().word(),
+                "form",
+                form,
+                "choices",
+                choices,
+                "default",
+                reset,
+                "fixed",
+                fixed);
     }
 }

@@ -50,8 +50,19 @@ class DeclaredSettingsTest {
             assertTrue(!(rule instanceof Rule.Guard guard)
                     || Permission.parse(guard.permission()).isPresent());
         }
-        String words = new ConsoleFiles().own("words.js").orElseThrow().bytes().utf8String();
-        assertTrue(words.contains("    " + setting.field() + ":"), "add a label to the Console's words.js");
+        assertHasText("words-en.js", setting.field());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aDeclarationHasAGroupWithAHeadingAndAHint(DatabaseSetting setting) {
+        assertHasText("words-settings.js", "settings_" + setting.group().word());
+        assertHasText("words-settings.js", setting.field() + "_hint");
+    }
+
+    private static void assertHasText(String file, String name) {
+        String words = new ConsoleFiles().own(file).orElseThrow().bytes().utf8String();
+        assertTrue(words.contains("  " + name + ":"), "add the text " + name + " to the Console's " + file);
     }
 
     @Test

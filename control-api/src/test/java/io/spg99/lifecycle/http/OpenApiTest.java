@@ -162,7 +162,7 @@ class OpenApiTest {
     /** What somebody did is told in the Console's words. */
     @Test
     void theConsoleHasWordsForEachOperationThatIsLogged() throws IOException {
-        String words = consoleFile("words.js") + consoleFile("words-activity.js");
+        String words = consoleFile("words-en.js") + consoleFile("words-activity.js");
         // Those of statements are not logged, nor is who joins with a token instead of a key.
         // A sleep has an event of its own.
         Set<String> unlogged =

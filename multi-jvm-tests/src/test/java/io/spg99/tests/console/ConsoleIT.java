@@ -81,11 +81,33 @@ class ConsoleIT {
     }
 
     private void choose(String name, String value) {
+        browser.see("select[name=" + name + "]", "");
         browser.run(
                 "const field = document.querySelector(`select[name=${arguments[0]}]`); field.value = arguments[1];"
                         + " field.dispatchEvent(new Event('input', {bubbles: true}))",
                 name,
                 value);
+    }
+
+    /** The markup in these tests would replace the title. */
+    private void assertNoScriptHasRun() {
+        String title = browser.run("return document.title").asText();
+        assertTrue(title.endsWith(" · SPG99"), title);
+    }
+
+    private String fieldValue(String name) {
+        return browser.run("return document.querySelector(`[name=${arguments[0]}]`).value", name)
+                .asText();
+    }
+
+    private void save() {
+        browser.click(".settings footer button", "Save");
+        awaitSaved();
+    }
+
+    private void awaitSaved() {
+        browser.see(".settings:not(:has(footer))", "");
+        browser.see(".message", "Saved.");
     }
 
     private String password(String tenant) {
@@ -103,7 +125,6 @@ class ConsoleIT {
         browser.write("dialog input[name=locale]", "en_US.UTF-8");
         browser.click("dialog button", "Create");
         browser.see("h1", "demo / shop");
-        browser.see("form.settings input[name=locale][value='en-US']:disabled", "");
         browser.see(".now .state", "Asleep");
         browser.see(
                 ".facts dd", api.database("demo", "shop").get("postgres_build").asText());
@@ -119,45 +140,46 @@ class ConsoleIT {
             statement.execute("SELECT 1");
             browser.see(".now .state", "Awake");
 
+            browser.click(".tabs a", "Settings");
+            browser.see("input[name=locale]:disabled", "");
+            assertEquals("en-US", fieldValue("locale"));
             choose("max_profile", "L3");
             browser.write("input[name=idle_timeout]", "1h");
             browser.write("input[name=max_storage_bytes]", "512 mib");
-            browser.click("button", "Save");
-            browser.see(".message", "Saved.");
+            browser.see(".settings footer", "Idle timeout: 3s → 1h");
+            save();
         }
         JsonNode changed = api.database("demo", "shop");
         assertEquals("1h", changed.path("idle_timeout").asText());
         assertEquals("L3", changed.path("max_profile").asText());
         assertEquals("false", changed.path("min_profile_chosen").asText(), "a field that was not touched is not sent");
-        browser.see(".happenings li", "changed the settings");
-        browser.see(".happenings .change", "Idle timeout: 3s → 1h");
-        browser.see(".happenings .change", "Storage limit: none → 512MiB");
-        assertEquals(
-                "536.870912 MB",
-                browser.run("return document.querySelector('[name=max_storage_bytes]').value")
-                        .asText());
+        assertEquals("512 MiB", fieldValue("max_storage_bytes"));
         choose("max_profile", "default");
-        browser.click("button", "Save");
-        browser.see(".happenings .change", "Maximum size: L3");
-        browser.see(".happenings .change", "Maximum size: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
-
+        save();
         browser.write("input[name=preload_libraries]", "pg_cron,auto_explain");
-        browser.click("button", "Save");
-        browser.see(".happenings .change", "Preload libraries: none → auto_explain");
+        save();
         // Clearing a field fires no event, but this Backspace does.
         browser.write("input[name=preload_libraries]", "x\uE003");
-        browser.click("button", "Save");
-        browser.see(".happenings .change", "Preload libraries: auto_explain → none");
-
+        save();
         browser.write("input[name=history_retention]", "1M");
         browser.click("button", "Save");
-        browser.see(".message", "1M can mean months or minutes");
+        browser.see(".settings footer .problem", "1M can mean months or minutes");
         browser.write("input[name=history_retention]", "0");
         browser.click("button", "Save");
         browser.see("dialog", "of history for good");
         assertEquals(
                 "1d", api.database("demo", "shop").path("history_retention").asText());
         browser.click("dialog button", "Shorten");
+        awaitSaved();
+
+        browser.click(".tabs a", "Overview");
+        browser.see(".happenings li", "changed the settings");
+        browser.see(".happenings .change", "Idle timeout: 3s → 1h");
+        browser.see(".happenings .change", "Storage limit: none → 512MiB");
+        browser.see(".happenings .change", "Maximum size: L3");
+        browser.see(".happenings .change", "Maximum size: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
+        browser.see(".happenings .change", "Preload libraries: none → auto_explain");
+        browser.see(".happenings .change", "Preload libraries: auto_explain → none");
         browser.see(".happenings .change", "History retention: 1d");
 
         browser.click("button", "Restart");
@@ -168,7 +190,8 @@ class ConsoleIT {
 
         browser.click("button", "Stop");
         browser.see(".now .state", "Asleep");
-        browser.click("button", "Delete");
+        browser.click(".tabs a", "Settings");
+        browser.click(".group-deletion button", "Delete");
         browser.see("dialog", "You can undelete it for 7 days");
         browser.write("dialog input[name=sure]", "sho");
         browser.click("dialog button", "Delete");
@@ -207,12 +230,30 @@ class ConsoleIT {
         api.post("/v2/tenants/turning/dbs", "{\"name\": \"grow\"}");
         String before = password("turning");
         login(api);
-        page("#/databases/turning/grow");
+        page("#/databases/turning/grow/settings");
         browser.see("h1", "turning / grow");
         choose("size", "L2");
         browser.click("button", "Save");
         browser.see(".message", "Saved.");
         assertEquals("L2", api.database("turning", "grow").path("size").asText());
+
+        browser.see(".settings:not(:has(footer))", "");
+        browser.click("input[name=autoscale]", "");
+        browser.see("select[name=min_profile]:has([value=default]:checked)", "Default: L2");
+        browser.see("select[name=max_profile]:has([value=default]:checked)", "Default: L5");
+        save();
+        JsonNode scaling = api.database("turning", "grow");
+        assertEquals(
+                "L2 L5",
+                scaling.path("min_profile").asText() + " "
+                        + scaling.path("max_profile").asText());
+
+        browser.write("input[name=idle_timeout]", "2h");
+        api.call("PATCH", "/v2/tenants/turning/dbs/grow", "{\"idle_timeout\": \"3h\"}");
+        browser.click("button", "Save");
+        browser.see(".message", "Someone else has changed these settings");
+        assertEquals("3h", fieldValue("idle_timeout"));
+        assertEquals(1, browser.complaints().size(), "the browser logs the status 412");
 
         page("#/tenants");
         browser.see("td.name", "turning");
@@ -236,7 +277,10 @@ class ConsoleIT {
         browser.see("main pre", "/source.read?");
         assertEquals(2, api.database("demo", "source").path("replicas").asInt());
 
-        browser.click("button", "Turn on");
+        awaitSaved();
+        browser.see(".standby", "costs as much as the writer");
+        browser.click("input[name=logical_replication]", "");
+        save();
         browser.see("main", "There are no slots yet");
         ApiClient.Answer created = api.post(
                 "/v2/tenants/demo/dbs/source/sql",
@@ -244,10 +288,12 @@ class ConsoleIT {
         assertEquals(200, created.status(), created::toString);
         browser.see("main td", "feed");
         browser.see("main td", "Not connected");
-        browser.click("button", "Turn off");
+        browser.click("input[name=logical_replication]", "");
+        browser.click("button", "Save");
         browser.see("dialog", "All slots are dropped");
         browser.click("dialog button", "Turn off");
-        browser.see("button", "Turn on");
+        awaitSaved();
+        assertFalse(api.database("demo", "source").path("logical_replication").asBoolean());
         assertEquals(List.of(), browser.complaints());
         page("#/databases");
         api.delete("/v2/tenants/demo/dbs/source?force=true");
@@ -259,7 +305,7 @@ class ConsoleIT {
         assertEquals(201, api.call("PUT", path, "{}").status());
         try {
             login(api);
-            page("#/databases/demo/for-ci/history");
+            page("#/databases/demo/for-ci/branches");
             browser.click("button", "Script for CI branches");
             browser.write("dialog textarea", "DROP TABLE card");
             browser.click("dialog button", "Save");
@@ -304,7 +350,7 @@ class ConsoleIT {
         String secret = browser.text("dialog pre");
         browser.click("dialog button", "Done");
         browser.see("td", markup);
-        assertEquals("SPG99", browser.run("return document.title").asText());
+        assertNoScriptHasRun();
 
         browser.click("button", "Log out");
         browser.write("input[name=key]", "spg99_wrong");
@@ -320,7 +366,9 @@ class ConsoleIT {
         }
         page("#/databases/demo/app");
         browser.see(".card", "may not see passwords");
-        assertFalse(browser.shows("main button", "Save"));
+        browser.click(".tabs a", "Settings");
+        browser.see("input[name=idle_timeout]:disabled", "");
+        assertFalse(browser.shows("main :is(button, input, select):enabled", ""));
         List<String> complaints = browser.complaints();
         assertEquals(1, complaints.size(), complaints::toString);
         assertTrue(complaints.getFirst().contains("401"), "only of the wrong key: " + complaints);
@@ -351,7 +399,8 @@ class ConsoleIT {
         browser.click("td a", "shop");
         browser.see(".unfinished pre", "spg99 db cutover 'new$comer/shop'");
         assertFalse(browser.shows("main button", "Create branch"));
-        browser.click("main button", "Delete");
+        browser.click(".tabs a", "Settings");
+        browser.click(".group-deletion button", "Delete");
         browser.see("dialog", "leaves a replication slot at its source");
         browser.click("dialog button", "Cancel");
 
@@ -389,14 +438,15 @@ class ConsoleIT {
             statement.execute("SET application_name = '" + markup + "'; SELECT pg_advisory_lock(1)");
             page("#/databases/demo/app");
             browser.see(".awake p", "A client holds an advisory lock. " + markup);
-            browser.click(".tabs a", "Clients");
+            browser.click(".tabs a", "Monitoring");
+            browser.click(".subtabs a", "Clients");
             browser.see("td.name", markup);
             browser.click("td button", "End session");
             browser.click("dialog button", "End session");
             browser.see("main", "No client is connected.");
             assertThrows(SQLException.class, () -> statement.execute("SELECT 1"));
         }
-        assertEquals("SPG99", browser.run("return document.title").asText());
+        assertNoScriptHasRun();
         assertEquals(List.of(), browser.complaints());
     }
 
@@ -412,7 +462,7 @@ class ConsoleIT {
                 assertTrue(browser.shows("th[aria-sort=descending]", "CPU"));
                 assertTrue(browser.shows("tbody tr:first-child", "reports"));
                 assertTrue(browser.shows("tbody tr:first-child td:nth-child(4)", "0."));
-                assertTrue(browser.shows("tbody tr:first-child td:nth-child(6)", "MB"));
+                assertTrue(browser.shows("tbody tr:first-child td:nth-child(6)", "MiB"));
             });
             assertEquals(List.of(), browser.complaints());
         } finally {
@@ -425,14 +475,15 @@ class ConsoleIT {
     void givenAnOpenLog_whenAClientCausesAnError_thenItIsThereAndStays() throws SQLException {
         login(api);
         page("#/databases/demo/app");
-        browser.click(".tabs a", "Logs");
+        browser.click(".tabs a", "Monitoring");
+        browser.click(".subtabs a", "Logs");
         String markup = "<img src=x onerror=document.title=0>";
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
                 Statement statement = connection.createStatement()) {
             assertThrows(SQLException.class, () -> statement.execute("SELECT '" + markup + "'::int"));
         }
         browser.see(".lines li", markup);
-        assertEquals("SPG99", browser.run("return document.title").asText());
+        assertNoScriptHasRun();
         browser.write(".logs input[type=search]", "no such line");
         browser.see("h2", "Nothing matches.");
         browser.write(".logs input[type=search]", "22p02 invalid input");
@@ -440,7 +491,8 @@ class ConsoleIT {
         browser.see(".tabs .state", "Asleep");
         page("#/databases/demo/app");
         browser.see("h2", "Connect");
-        browser.click(".tabs a", "Logs");
+        browser.click(".tabs a", "Monitoring");
+        browser.click(".subtabs a", "Logs");
         browser.see(".lines li", markup);
         assertEquals(List.of(), browser.complaints());
     }
@@ -455,7 +507,7 @@ class ConsoleIT {
         login(api);
         api.post("/v2/tenants/demo/dbs", "{\"name\":\"editor\",\"idle_timeout\":\"1h\"}");
         page("#/databases/demo/editor");
-        browser.see("h2", "Settings");
+        browser.see("h2", "Connect");
         int pageBytes = browser.run(
                         "return performance.getEntriesByType('resource')"
                                 + ".filter((file) => file.name.includes('/console/')).reduce((sum, file) => sum + file.encodedBodySize, 0)")
@@ -475,7 +527,7 @@ class ConsoleIT {
         browser.see(".result td", "NULL");
         browser.see(".result .cut", "first 1,000");
         browser.see(".tabs .state", "Awake");
-        assertEquals("SPG99", browser.run("return document.title").asText());
+        assertNoScriptHasRun();
 
         runSql("BEGIN; CREATE TABLE forgotten (id int)");
         browser.see(".result .outcome", "Rolled back");
@@ -502,7 +554,7 @@ class ConsoleIT {
         browser.click("button", "Explain");
         browser.see(".plan b", "Seq Scan");
         page("#/databases/demo/editor");
-        browser.see("h2", "Settings");
+        browser.see("h2", "Connect");
         page("#/databases/demo/editor/sql");
         browser.see(".CodeMirror", "SELECT * FROM pg_class");
         assertEquals(List.of(), browser.complaints());

@@ -91,7 +91,8 @@ class ConsolePagesIT {
     /** The page as it is now has no serious problem, and has run no user's text. */
     private void check() {
         assertEquals("[]", browser.run(LOOK).toString());
-        assertEquals("SPG99", browser.run("return document.title").asText());
+        String title = browser.run("return document.title").asText();
+        assertTrue(title.endsWith(" · SPG99"), title);
     }
 
     @AfterAll
@@ -187,7 +188,7 @@ class ConsolePagesIT {
 
     @Test
     void givenUnsavedInput_whenThePlatformIsLostInAnyWay_thenANoticeComesAndGoesAndTheInputStays() {
-        tabs.open("");
+        tabs.open("settings");
         browser.write("input[name=idle_timeout]", "77m");
         try (StagedAnswers answers = new StagedAnswers(browser)) {
             answers.refuseAll();
@@ -212,15 +213,27 @@ class ConsolePagesIT {
         assertEquals(List.of(), browser.complaints());
     }
 
+    @Test
+    void givenTheOverview_whenThePlatformIsLost_thenItClaimsNoHealth() {
+        tabs.open("");
+        browser.see(".now", "No known problems");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.refuseAll();
+            browser.see(".now .state", "Unknown");
+            assertFalse(browser.shows(".now", "Ready for queries"));
+            assertFalse(browser.shows(".now", "No known problems"));
+        }
+        browser.see(".now", "No known problems");
+    }
+
     private void seeLoss(String cause, String time) {
         browser.see(".banner.lost", cause);
         browser.see(".banner.lost", time);
-        browser.see(".now .state", "Unknown");
-        assertFalse(browser.shows(".now", "Ready for queries"));
+        browser.see(".tabs .state", "Unknown");
     }
 
     private void seeReturn() {
-        browser.see("main:not(:has(.banner.lost)) .now .state:not(.unknown)", "");
+        browser.see("main:not(:has(.banner.lost)) .tabs .state:not(.unknown)", "");
     }
 
     @Test
@@ -357,7 +370,7 @@ class ConsolePagesIT {
 
     @Test
     void whenAnExpiryIsTypedIntoTheSettings_thenThePageShowsItsTime() {
-        page("#/databases/demo/app");
+        page("#/databases/demo/app/settings");
         browser.write(".settings input[name=expires_at]", "2099-01-31 18:00");
         browser.see(".settings .problem", "2099-01-31 18:00:00");
         page("#/databases");
@@ -849,15 +862,16 @@ class ConsolePagesIT {
 
     @Test
     void givenRussian_whenTheApiRefusesSomething_thenTheKindIsRussianAndTheServersTextFollows() {
-        page("#/databases/demo/app");
+        page("#/databases/demo/app/settings");
         browser.see("select[name=size]", "L2 (1 CPU, 1 GiB)");
         browser.click("button", "Русский");
         try {
-            browser.see(".happenings .change", "База создана.");
             browser.write("input[name=idle_timeout]", "soon");
             browser.click("button", "Сохранить");
-            browser.see(".message", "Запрос неверен");
-            browser.see(".message", "idle_timeout");
+            browser.see(".settings footer .problem", "Запрос неверен");
+            browser.see(".settings footer .problem", "idle_timeout");
+            browser.click(".tabs a", "Обзор");
+            browser.see(".happenings .change", "База создана.");
         } finally {
             browser.click("button", "English");
             tabs.open("");

@@ -1,0 +1,80 @@
+// The card Connect on a database's overview.
+
+import { html, nothing } from 'lit-html';
+import { get, pathOf, post } from './api.js';
+import { access, CA_FILE, CLIENTS } from './connect.js';
+import { may } from './rights.js';
+import { ask, copyButton, say, update } from './ui.js';
+import { t } from './words.js';
+
+/** @typedef {import('./types.js').Database} Database */
+
+export class ConnectCard {
+  /** @param {import('./types.js').Host} host */
+  constructor(host) {
+    this.path = pathOf(host);
+    /** @type {import('./types.js').DatabaseCredentials | undefined} */
+    this.credentials = undefined;
+    this.client = 'psql';
+    this.verified = false;
+    this.shown = false;
+  }
+
+  async load() {
+    if (may('can_create_db')) {
+      // After a failure, the page says that there is no such database.
+      this.credentials = await get(`${this.path}/credentials`).catch(() => undefined);
+      update();
+    }
+  }
+
+  /** @param {Database} database */
+  view(database) {
+    if (!this.credentials) {
+      return may('can_create_db') ? nothing : html`<section class="card"><h2>${t('connect')}</h2><p>${t('no_credentials')}</p></section>`;
+    }
+    /** @type {Record<string, (access: import('./connect.js').Access) => string>} */
+    const clients = CLIENTS;
+    const text = clients[this.client](access(this.credentials, database.name, this.verified));
+    const shown = this.shown ? text : text.replaceAll(this.credentials.pg_password, '••••••••');
+    /** @param {Partial<ConnectCard>} change */
+    const set = (change) => () => {
+      Object.assign(this, change);
+      update();
+    };
+    return html`<section class="card connect">
+      <h2>${t('connect')}</h2>
+      <div class="chips" role="group" aria-label=${t('connect')}>
+        ${Object.keys(CLIENTS).map((client) => html`<button class="chip" aria-pressed=${client === this.client} @click=${set({ client })}>${client}</button>`)}
+      </div>
+      <div class="code"><pre tabindex="0">${shown}</pre>${copyButton(text)}</div>
+      <div class="row">
+        <label class="check"><input type="checkbox" .checked=${this.verified} @change=${set({ verified: !this.verified })} />${t('verify_ca')}</label>
+        <button class="quiet small" @click=${set({ shown: !this.shown })}>${t(this.shown ? 'hide_password' : 'show_password')}</button>
+      </div>
+      ${this.verified ? html`<p class="hint">${t('verify_hint')} <a href="/v2/ca.crt" download=${CA_FILE}>${t('download_ca')}</a></p>` : nothing}
+      ${
+        database.parent
+          ? html`<div class="row">
+            <span class="hint">${t('branch_password')}</span>
+            <button class="quiet small" @click=${() => this.askToRotate(database)}>${t('rotate')}</button>
+          </div>`
+          : nothing
+      }
+    </section>`;
+  }
+
+  /** @param {Database} database a branch */
+  askToRotate(database) {
+    ask({
+      title: t('rotate_question', database),
+      action: t('rotate'),
+      dangerous: true,
+      view: () => html`<p>${t('rotate_hint')}</p>`,
+      work: async () => {
+        this.credentials = await post(`${this.path}/credentials/rotate`);
+        say(t('rotated', database));
+      },
+    });
+  }
+}

@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decode, findDelimiter, findEncoding, findHeader, records } from './spreadsheet.js';
-import { findConventions, prepare, survey } from './upload.js';
+import { findSheet } from './sheet.js';
+import { decode, findEncoding, records } from './spreadsheet.js';
+import { findConventions, listChanges, MAX_CHANGES, prepare, survey } from './upload.js';
+import { valueFor } from './values.js';
 
 const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D', timestamptz: 'D' };
 
@@ -11,13 +13,13 @@ const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: '
 async function read(file, chosen = {}) {
   const bytes = Buffer.from(file);
   const text = decode(bytes, findEncoding(bytes));
-  const delimiter = findDelimiter(text);
-  const sheet = { text, delimiter, headerLine: findHeader(text, delimiter) };
+  const sheet = findSheet(text, [], true);
   const found = await survey(sheet);
   const types = found.columns.map(({ type }) => type);
-  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], isInteger: types[i] === 'bigint' }));
-  const { body, lines } = await prepare(sheet, targets, { ...findConventions(found, targets, delimiter), ...chosen });
-  return { csv: await body.text(), lines, types };
+  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], type: types[i] }));
+  const reading = [sheet, targets, { ...findConventions(found, targets, sheet.delimiter), ...chosen }];
+  const { body, lines, changes } = await prepare(...reading);
+  return { csv: await body.text(), lines, types, changes, reading };
 }
 
 const windows1251 = (text) => Buffer.from([...text].map((letter) => (letter < '\x80' ? letter.charCodeAt(0) : letter.charCodeAt(0) - 0x350)));
@@ -59,7 +61,40 @@ test('dates with the name of the month make columns of dates', async () => {
 test('digits and empty texts are kept', async () => {
   const { csv, types } = await read('zip,big,phone,note,ok\n01234,123456789012345678901.10,+4912,"",ЛОЖЬ\n99999,1,+1,,TRUE\n');
   assert.deepEqual(types, ['text', 'numeric', 'text', 'text', 'boolean']);
-  assert.equal(csv.split('\n').slice(1).join('|'), '"01234","123456789012345678901.10","+4912","","false"|"99999","1","+1",,"true"|');
+  assert.equal(csv.split('\n').slice(1).join('|'), '"01234","123456789012345678901.10","+4912","","false"|"99999","1","+1",,"TRUE"|');
+});
+
+test('a column that may hold codes is text, unless one of its values can only be a number or a date', async () => {
+  const typeOf = async (...cells) => (await read(`a;b\n${cells.map((cell) => `x;${cell}\n`).join('')}`)).types[1];
+  for (const cells of [['192.168.100.101', '10.100.200.250'], ['101,102,103', '104', '105,106'], ['555 123 456'], ['12.345.678'], ['1.2.10'], ['f']]) {
+    assert.equal(await typeOf(...cells), 'text', String(cells));
+  }
+  for (const cells of [['101,102,103', '1,500'], ['123.456.789', '100.000,50'], ['1 234 567'], ['123 456 789', '-100 200']]) {
+    assert.equal(await typeOf(...cells), 'numeric', String(cells));
+  }
+  assert.deepEqual([await typeOf('1.2.10', '01.03.10'), await typeOf('f', 't')], ['date', 'boolean']);
+});
+
+test('each value that differs from its cell is counted and listed', async () => {
+  const { changes, reading } = await read(`n;day;note\n1,5;2026-01-02; a\n2;3 Jan 2026;b\n${Array.from({ length: 200 }, (_, i) => `${i},25;;\n`).join('')}`);
+  assert.deepEqual(changes.map(({ count, first }) => [count, first.size]), [[201, MAX_CHANGES], [1, 1], [0, 0]]);
+  assert.deepEqual([...changes[1].first], [['3 Jan 2026', { line: 3, value: '2026-01-03' }]]);
+  const list = (await (await listChanges(reading, ['a', 'b', 'c', 'd'])).text()).split('\r\n');
+  assert.deepEqual([list.length, list[1], list.at(-2)], [204, '2,n,"1,5",1.5', '203,n,"199,25",199.25']);
+});
+
+test('what the type of a column would cut or round is done before, so that it is listed', () => {
+  const stored = (cell, category, type) => valueFor(cell, { name: 'a', category, type }, { number: 'point', date: 'dmy' }, 1);
+  assert.deepEqual(['1.005', '-9.999', '.004', '1.500', '007'].map((cell) => stored(cell, 'N', 'numeric(10,2)')), ['1.01', '-10.00', '0.00', '1.500', '7']);
+  assert.equal(stored('2.1.2026 10:00', 'D', 'date'), '2026-01-02');
+  assert.equal(stored('2026-01-02 10:00:00+03', 'D', 'timestamp without time zone'), '2026-01-02 10:00:00');
+  assert.equal(stored('2026-01-02 10:00:00+03', 'D', 'timestamp with time zone'), '2026-01-02 10:00:00+03');
+});
+
+test('a header can have numbers, if they are years or the names of the columns', () => {
+  const line = (text, names = []) => findSheet(text, names, true).headerLine;
+  assert.deepEqual([line('region;2025;2026\nnorth;10;11\n'), line('Sales\nRegion;1;2\nnorth;10;11\n', ['region', '1', '2'])], [1, 2]);
+  assert.deepEqual([line('north;2025;7\nsouth;10;11\n'), line('north,2025\r\nsouth,2026\r\n'), line('id,1\r\n5,6\r\n')], [0, 0, 1]);
 });
 
 test('what is ambiguous or broken is refused with its place', async () => {

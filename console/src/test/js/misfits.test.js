@@ -22,7 +22,7 @@ async function read(rows, actions = [], tableTypes = undefined) {
   const repairs = new Repairs(misfits, new Map(actions.map((action, i) => [misfits[i].id, action])));
   const found = await survey(sheet, repairs);
   const types = tableTypes ?? found.columns.map(({ type }) => type);
-  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], isInteger: types[i] === 'bigint' }));
+  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], type: types[i] }));
   const { body, lines } = await prepare(sheet, targets, findConventions(found, targets, ','), repairs);
   const sent = (await body.text()).replaceAll('"', '').split('\n').slice(1, -1);
   assert.equal(sent.length, found.rows, 'the dialog shows the number of rows that are sent');

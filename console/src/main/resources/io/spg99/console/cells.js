@@ -10,7 +10,13 @@ import { dateReadings, typesOfDate } from './dates.js';
 
 /** @typedef {'number' | 'date' | 'truth'} Kind */
 
-/** @typedef {{kind: Kind | 'text', types: string[], readings: Readings}} Content  types are those that hold all of the cell, the narrowest first */
+/**
+ * @typedef {object} Content
+ * @property {Kind | 'text'} kind
+ * @property {string[]} types that hold all of the cell, the narrowest first
+ * @property {Readings} readings
+ * @property {'doubt' | 'proof'} [sign] a doubt keeps the column text, unless another cell is a proof of its kind
+ */
 
 /** @param {string} decimal @param {string} group */
 function numberPattern(decimal, group) {
@@ -19,6 +25,15 @@ function numberPattern(decimal, group) {
 
 const POINT = numberPattern('.', ',');
 const COMMA = numberPattern(',', '.');
+
+/** Also an address, a version, a phone number or a list: 10.100.200.250, 1.100.200, 555 123 456, 101,102,103. */
+const NUMBER_OR_CODE = /^(?:\d{1,3}(?:\.\d{3}){2,}|\d{3}(?:\D\d{3}){2,})$/;
+
+/** Only a number has a minus, a fraction after groups of thousands, or a short first group. */
+const GROUPED_NUMBER = /^(?:-|\d\d?\D\d{3}(?!\d)|\d+(\D)\d{3}.*(?!\1)[.,]\d)/;
+
+/** Also a version: 1.2.10. */
+const DATE_OR_VERSION = /^[1-9]\d?[-.][1-9]\d?[-.][1-9]\d$/;
 
 const TRUTH = new Map([
   ...['true', 'истина', 'да', 'wahr', 'vrai', 'verdadero'].map((word) => /** @type {const} */ ([word, 'true'])),
@@ -36,7 +51,8 @@ export function numberReadings(cell) {
 
 /** @param {string} cell @returns {string | undefined} */
 export function truthOf(cell) {
-  return TRUTH.get(cell.toLowerCase());
+  // PostgreSQL writes t and f. As capital letters they are more often codes.
+  return cell === 't' || cell === 'f' ? cell : TRUTH.get(cell.toLowerCase());
 }
 
 /** @param {Readings} readings @returns {string[]} the different values among them */
@@ -57,15 +73,16 @@ export function contentOf(cell) {
   }
   const number = numberReadings(cell);
   if (number.point || number.comma) {
+    const sign = NUMBER_OR_CODE.test(cell) ? 'doubt' : GROUPED_NUMBER.test(cell) ? 'proof' : undefined;
     // A leading zero or plus belongs to a postal code or a phone number, and a number would lose it.
-    return { kind: 'number', types: /^(\+|-?0\d|\d+e\d)/i.test(cell) ? [] : ['numeric'], readings: number };
+    return { kind: 'number', types: /^(\+|-?0\d|\d+e\d)/i.test(cell) ? [] : ['numeric'], readings: number, sign };
   }
   const date = dateReadings(cell);
   const moment = date.dmy ?? date.mdy;
   const types = moment ? typesOfDate(moment) : [];
   if (types.length > 0) {
-    return { kind: 'date', types, readings: date };
+    return { kind: 'date', types, readings: date, sign: DATE_OR_VERSION.test(cell) ? 'doubt' : 'proof' };
   }
   // A date with a time that only PostgreSQL can read still shows the order of day and month.
-  return truthOf(cell) ? { kind: 'truth', types: ['boolean'], readings: {} } : { kind: 'text', types, readings: date };
+  return truthOf(cell) ? { kind: 'truth', types: ['boolean'], readings: {}, sign: cell === 'f' ? 'doubt' : 'proof' } : { kind: 'text', types, readings: date };
 }

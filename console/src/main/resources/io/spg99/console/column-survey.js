@@ -45,6 +45,7 @@ class Fit {
     /** The types that hold all cells of this kind, the narrowest first. */
     this.types = types;
     this.fitting = 0;
+    this.signs = { doubt: false, proof: false };
     this.misfits = 0;
     /** The cells of other kinds, by their text. @type {Map<string, Occurrences>} */
     this.values = new Map();
@@ -52,8 +53,16 @@ class Fit {
     this.others = undefined;
   }
 
-  /** @param {string[]} types that hold the cell */
-  addFitting(types) {
+  /** Whether its cells may as well be codes. */
+  get isInDoubt() {
+    return this.signs.doubt && !this.signs.proof;
+  }
+
+  /** @param {import('./cells.js').Content} content of a cell */
+  addFitting({ types, sign }) {
+    if (sign) {
+      this.signs[sign] = true;
+    }
     this.fitting++;
     if (!this.types.every((type) => types.includes(type))) {
       this.types = this.types.filter((type) => types.includes(type));
@@ -91,18 +100,29 @@ export class ColumnSurvey {
     /** The conventions that were the only way to read some cell. @type {Set<string>} */
     this.conventions = new Set();
     this.hasComma = false;
+    /** An export has an empty text here, which only a column of text can hold. */
+    this.hasEmptyText = false;
     this.hasShortYears = false;
     this.example = '';
   }
 
   /** The kind that the column would have without its misfits; undefined for a column of text. */
   get kind() {
-    return KINDS.find((kind) => this.fits[kind].isMajority && this.fits[kind].types.length > 0);
+    return KINDS.find((kind) => this.fits[kind].isMajority && !this.fits[kind].isInDoubt && this.fits[kind].types.length > 0);
   }
 
   /** The type that a new table gets for this column. */
   get type() {
-    return Object.values(this.fits).find(({ fitting, misfits }) => fitting > 0 && misfits === 0)?.types[0] ?? 'text';
+    return (!this.hasEmptyText && !this.isInDoubt && this.wholeFit?.types[0]) || 'text';
+  }
+
+  /** The kind that all cells fit. */
+  get wholeFit() {
+    return Object.values(this.fits).find(({ fitting, misfits }) => fitting > 0 && misfits === 0);
+  }
+
+  get isInDoubt() {
+    return this.wholeFit?.isInDoubt ?? false;
   }
 
   /** @param {string} cell without spaces around it @param {CsvRecord} record that has the cell */
@@ -111,11 +131,11 @@ export class ColumnSurvey {
       return;
     }
     this.example ||= cell;
-    this.hasComma ||= cell.includes(',');
     const content = contentOf(cell);
+    this.hasComma ||= content.kind === 'number' && cell.includes(',');
     for (const kind of KINDS) {
       if (content.kind === kind) {
-        this.fits[kind].addFitting(content.types);
+        this.fits[kind].addFitting(content);
       } else {
         this.fits[kind].addMisfit(cell, record);
       }

@@ -3,11 +3,21 @@
 /** PostgreSQL's types of numbers: int8, int2, int4, oid, float4, float8, money, numeric. */
 export const NUMBERS = [20, 21, 23, 26, 700, 701, 790, 1700];
 
-/** What a spreadsheet may evaluate as a formula. Some skip white space first. */
-const FORMULA = /^(\s*[=+\-@]|[\t\r])/;
+/** What a spreadsheet may evaluate as a formula. Some skip white space first. Apostrophes in front get one more, so that an import can remove one. */
+const FORMULA = /^'*(\s*[=+\-@]|[\t\r])/;
 
-/** In many languages a spreadsheet also splits at semicolons or tabs. */
-const NEEDS_QUOTES = /[",;\t\r\n]|^$/;
+/** In many languages a spreadsheet also splits at semicolons or tabs. COPY ends at a backslash with a dot. */
+const NEEDS_QUOTES = /[",;\t\r\n]|^(\\\.)?$/;
+
+/** @param {string | null} text */
+export function withQuotes(text) {
+  return text === null ? '' : NEEDS_QUOTES.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/** Removes the apostrophe that an export has added. @param {string} cell */
+export function withoutApostrophe(cell) {
+  return cell[0] === "'" && FORMULA.test(cell) ? cell.slice(1) : cell;
+}
 
 /**
  * @param {string | null} value
@@ -19,8 +29,7 @@ function field(value, isNumeric) {
   }
   // The digit excludes -Infinity, which is a formula to a spreadsheet.
   const isNumber = isNumeric && /\d/.test(value);
-  const text = !isNumber && FORMULA.test(value) ? `'${value}` : value;
-  return NEEDS_QUOTES.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  return withQuotes(!isNumber && FORMULA.test(value) ? `'${value}` : value);
 }
 
 /**

@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { live } from 'lit-html/directives/live.js';
 import { count } from './format.js';
+import { byKey } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./misfits.js').Action} Action */
@@ -93,6 +94,10 @@ export function misfitsView(misfits, dialog) {
       <h3 id="misfits-title">${t('csv_misfits')}</h3>
       ${spoils ? html`<p>${dialog.isNewTable ? t('csv_misfits_new') : t('csv_misfits_existing')}</p>` : nothing}
     </div>
-    <ul>${misfits.length >= MANY ? all() : nothing}${misfits.map((misfit, i) => misfitView(misfit, `misfit-${i}`, dialog))}</ul>
+    <ul>${misfits.length >= MANY ? all() : nothing}${byKey(
+      misfits,
+      ({ id }) => id,
+      (misfit, i) => misfitView(misfit, `misfit-${i}`, dialog),
+    )}</ul>
   </section>`;
 }

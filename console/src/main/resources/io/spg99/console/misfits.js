@@ -21,6 +21,9 @@ import { contentOf } from './cells.js';
 
 const TOTAL = /^(?:(?:grand |sub-?)?totals?|sum|итого?|общий итог|всего|сумма)(?:$|[:\s])/i;
 
+/** Values that PostgreSQL writes and reads, but a spreadsheet does not. */
+const SPECIAL = /^(?:NaN|(?:'?-)?[Ii]nfinity|\d{4,}-\d\d-\d\d(?: [-+\d:.]+)?(?: BC)|\d{5,}-\d\d-\d\d.*|.*:\d\d[-+]\d\d:\d\d:\d\d)$/;
+
 /** Whether its first value is the label of a total. @param {CsvRecord} record */
 export function isTotal({ cells }) {
   return TOTAL.test(cells.find((cell) => cell?.trim())?.trim() ?? '');
@@ -46,7 +49,7 @@ export function kindOfType(type) {
  * @param {boolean} mayInfer whether the other columns are checked against the kind that most of their cells have
  * @returns {Misfit[]} in the order of the file
  */
-export function findMisfits({ columns, total }, kinds, mayInfer) {
+export function findMisfits({ columns, total, isExport }, kinds, mayInfer) {
   /** @type {Map<string, Misfit>} */
   const byLines = new Map();
   columns.forEach((survey, column) => {
@@ -59,6 +62,9 @@ export function findMisfits({ columns, total }, kinds, mayInfer) {
     for (const found of [...fit.values.values(), ...(fit.others ? [fit.others] : [])]) {
       const { value, first, lines, count, hash } = found;
       const isRest = found === fit.others;
+      if (isExport && !mayInfer && !isRest && SPECIAL.test(value)) {
+        continue;
+      }
       const id = `${lines} ${count} ${hash} ${isRest ? column : ''}`;
       const misfit = byLines.get(id) ?? { id, first, lines, count, cells: [], isRest, isTotal: count === 1 && first === total };
       // With other cells it is another question, and the answer to the earlier one must not apply.

@@ -1,4 +1,4 @@
-// Reads CSV as spreadsheets save it: finds the encoding, the delimiter and the header, and splits the records.
+// Reads CSV as spreadsheets save it: finds the encoding and the delimiter, and splits the records.
 
 import { looksLikeData } from './cells.js';
 
@@ -82,14 +82,18 @@ function lineBreaks(text) {
   return text.match(/\r\n?|\n/g)?.length ?? 0;
 }
 
+/** @param {CsvRecord} record */
+export const isBlank = ({ cells }) => !cells.some((cell) => cell?.trim());
+
 /**
- * The records that have any content, each with the line in which it begins.
+ * The records, each with the line in which it begins.
  *
  * @param {string} text
  * @param {string} delimiter
+ * @param {boolean} [withBlank] also those without content
  * @returns {Generator<CsvRecord>}
  */
-export function* records(text, delimiter) {
+export function* records(text, delimiter, withBlank = false) {
   let at = SEP_LINE.exec(text)?.[0].length ?? 0;
   let line = at > 0 ? 2 : 1;
   const endsCell = () => at >= text.length || text[at] === delimiter || text[at] === '\n' || text[at] === '\r';
@@ -134,18 +138,18 @@ export function* records(text, delimiter) {
     } while (text[at++] === delimiter);
     at += Number(text[at - 1] === '\r' && text[at] === '\n');
     line++;
-    if (record.cells.some((value) => value?.trim())) {
+    if (withBlank || !isBlank(record)) {
       yield record;
     }
   }
 }
 
-/** The first records, up to one that cannot be read. @param {string} text @param {string} delimiter */
-function sample(text, delimiter) {
+/** The first records, up to one that cannot be read. @param {string} text @param {string} delimiter @param {boolean} [withBlank] */
+export function sample(text, delimiter, withBlank = false) {
   /** @type {CsvRecord[]} */
   const found = [];
   try {
-    for (const record of records(text, delimiter)) {
+    for (const record of records(text, delimiter, withBlank)) {
       if (found.push(record) === SAMPLE) {
         break;
       }
@@ -172,19 +176,4 @@ export function findDelimiter(text) {
     return Math.max(...wide.map(({ cells }) => wide.filter((other) => other.cells.length === cells.length).length));
   });
   return DELIMITERS[scores.indexOf(Math.max(...scores))];
-}
-
-/**
- * Finds the column names, which can be below a title.
- *
- * @param {string} text
- * @param {string} delimiter
- * @returns {number} their line; 0 if the file begins with data
- */
-export function findHeader(text, delimiter) {
-  const found = sample(text, delimiter);
-  const filled = found.map(({ cells }) => cells.filter((cell) => cell?.trim()).length);
-  const full = found[filled.findIndex((count) => count > Math.max(...filled) / 2)];
-  const header = [full, found[0]].find((record) => record && !record.cells.some(looksLikeData));
-  return header?.line ?? 0;
 }

@@ -1,30 +1,39 @@
 // Prepares a spreadsheet's CSV for the API's import, which takes only the format of COPY.
 
-import { numberReadings, truthOf, valuesOf } from './cells.js';
 import { ColumnSurvey } from './column-survey.js';
-import { dateReadings, readDate } from './dates.js';
+import { csv, withoutApostrophe } from './csv.js';
 import { isTotal, NO_REPAIRS } from './misfits.js';
-import { FileProblem, records } from './spreadsheet.js';
+import { isPadded } from './sheet.js';
+import { FileProblem, isBlank, records } from './spreadsheet.js';
+import { valueFor } from './values.js';
 
-/** @typedef {{text: string, delimiter: string, headerLine: number}} Sheet */
+/** @typedef {import('./sheet.js').Sheet} Sheet */
+/** @typedef {import('./values.js').Target} Target */
+/** @typedef {import('./values.js').Conventions} Conventions */
 /** @typedef {import('./misfits.js').Repairs} Repairs */
 
 /**
  * @typedef {object} Survey
  * @property {string[]} names has an empty one for a column that has data but no name
  * @property {ColumnSurvey[]} columns
- * @property {number} rows how many are imported
+ * @property {number} rows how many with content are imported
+ * @property {{count: number, firstLine: number, hasEmptyText: boolean}} blank the rows without content
+ * @property {boolean} hasApostrophes such as an export puts before a text that looks like a formula
+ * @property {boolean} isExport
  * @property {number} leftOut how many rows the repairs leave out
  * @property {import('./spreadsheet.js').CsvRecord} [total] a row at the end that is labelled as a total
  */
 
 /**
- * The column of the table that a column of the file goes to.
+ * The values of a column that are stored differently from how they are written.
  *
- * @typedef {{name: string, category: string, isInteger: boolean}} Target  category is pg_type.typcategory
+ * @typedef {object} Changes
+ * @property {number} count
+ * @property {Map<string, {line: number, value: string | null}>} first the first different ones, by how they are written
  */
 
-/** @typedef {{number: string, date: string, firstYear?: number}} Conventions  number and date are empty if they are not known */
+/** The dialog lists this many different changed values of a column. */
+export const MAX_CHANGES = 100;
 
 /** The page can draw itself after this many records. */
 const BATCH = 20_000;
@@ -32,7 +41,27 @@ const BATCH = 20_000;
 /** A total can have this many rows of notes below it. */
 const NOTES = 3;
 
-const pause = () => new Promise((resolve) => setTimeout(resolve));
+/** @param {AbortSignal | undefined} signal */
+async function pause(signal) {
+  await new Promise((resolve) => setTimeout(resolve));
+  signal?.throwIfAborted();
+}
+
+/**
+ * The header and the rows. A line with nothing in it is a row only in a file of one column, where it means NULL.
+ *
+ * @param {Sheet} sheet
+ */
+function* headerAndRows({ text, delimiter, headerLine }) {
+  let width = 0;
+  for (const record of records(text, delimiter, true)) {
+    const { line, cells } = record;
+    if (line >= headerLine && (!isBlank(record) || (line === headerLine && cells[0]) || cells.length > 1 || cells[0] === '' || width === 1)) {
+      width ||= cells.length;
+      yield record;
+    }
+  }
+}
 
 /**
  * Reads the whole file once.
@@ -42,19 +71,22 @@ const pause = () => new Promise((resolve) => setTimeout(resolve));
  * @param {AbortSignal} [signal]
  * @returns {Promise<Survey>}
  */
-export async function survey({ text, delimiter, headerLine }, repairs = NO_REPAIRS, signal = undefined) {
+export async function survey(sheet, repairs = NO_REPAIRS, signal = undefined) {
+  const { headerLine, isExport = false } = sheet;
+  const blank = { count: 0, firstLine: 0, hasEmptyText: false };
   /** @type {Survey} */
-  const found = { names: [], columns: [], rows: 0, leftOut: 0 };
+  const found = { names: [], columns: [], rows: 0, leftOut: 0, blank, hasApostrophes: false, isExport };
   let width = 0;
   let belowTotal = 0;
-  for (const record of records(text, delimiter)) {
-    const { line, cells } = record;
-    const filled = cells.findLastIndex((cell) => cell?.trim()) + 1;
-    if (line === headerLine) {
-      found.names = cells.slice(0, filled).map((cell) => cell?.trim() ?? '');
+  let read = 0;
+  for (const record of headerAndRows(sheet)) {
+    if (++read % BATCH === 0) {
+      await pause(signal);
     }
-    if (line < headerLine) {
-      continue;
+    const { line, cells } = record;
+    const filled = cells.findLastIndex((cell) => (isExport ? cell !== null : cell?.trim())) + 1;
+    if (line === headerLine) {
+      found.names = cells.slice(0, filled).map((cell) => (isExport ? withoutApostrophe(cell ?? '') : (cell?.trim() ?? '')));
     }
     width ||= cells.length;
     if (filled > width) {
@@ -68,7 +100,16 @@ export async function survey({ text, delimiter, headerLine }, repairs = NO_REPAI
     }
     const kept = repairs.apply(record);
     for (let i = 0; kept && i < filled; i++) {
-      found.columns[i].add(kept[i]?.trim() ?? '', record);
+      const cell = kept[i];
+      found.columns[i].add(cell?.trim() ?? '', record);
+      found.columns[i].hasEmptyText ||= isExport && cell?.trim() === '';
+      found.hasApostrophes ||= !!cell && withoutApostrophe(cell) !== cell;
+    }
+    if (isBlank(record)) {
+      blank.count++;
+      blank.firstLine ||= line;
+      blank.hasEmptyText ||= cells.includes('');
+      continue;
     }
     found[kept ? 'rows' : 'leftOut']++;
     if (isTotal(record)) {
@@ -77,12 +118,8 @@ export async function survey({ text, delimiter, headerLine }, repairs = NO_REPAI
     } else if (++belowTotal > NOTES) {
       found.total = undefined;
     }
-    if ((found.rows + found.leftOut) % BATCH === 0) {
-      await pause();
-      signal?.throwIfAborted();
-    }
   }
-  if (found.rows + found.leftOut === 0) {
+  if (found.rows + found.leftOut + blank.count === 0) {
     throw new FileProblem('csv_empty');
   }
   return { ...found, names: found.columns.map((_, i) => found.names[i] ?? '') };
@@ -105,71 +142,106 @@ export function findConventions({ columns }, targets, delimiter) {
   return { number: numbers.length === 1 ? numbers[0] : onlyPoints ? 'point' : '', date: dates.length === 1 ? dates[0] : '' };
 }
 
-/**
- * @param {string | null} cell
- * @param {Target} target
- * @param {Conventions} conventions
- * @param {number} line
- * @returns {string | null} what is not understood stays as it is, and PostgreSQL decides about it
- */
-function valueFor(cell, target, conventions, line) {
-  const text = cell?.trim();
-  if (target.category === 'S' || !text) {
-    return target.category === 'S' ? cell : null;
-  }
-  if (target.category !== 'N' && target.category !== 'D') {
-    return (target.category === 'B' && truthOf(text)) || text;
-  }
-  const kind = target.category === 'N' ? 'number' : 'date';
-  const readings = kind === 'number' ? numberReadings(text) : dateReadings(text, conventions.firstYear);
-  const values = valuesOf(readings);
-  const convention = conventions[kind];
-  const chosen = convention === 'ymd' ? readDate(text, convention, conventions.firstYear) : readings[convention];
-  const value = !convention && values.length === 1 ? values[0] : chosen;
-  if (value === undefined && values.length > 0) {
-    throw new FileProblem(kind === 'number' ? 'csv_which_number' : 'csv_which_date', { line, column: target.name, value: text });
-  }
-  return (target.isInteger ? value?.replace(/\.0+$/, '') : value) ?? text;
-}
-
 /** @param {(string | null)[]} values */
 function copyLine(values) {
   return `${values.map((value) => (value === null ? '' : `"${value.replaceAll('"', '""')}"`)).join(',')}\n`;
 }
 
 /**
- * @param {Sheet} sheet
- * @param {(Target | undefined)[]} targets for each column of the file; undefined leaves it out
- * @param {Conventions} conventions
- * @param {Repairs} [repairs]
- * @returns {Promise<{body: Blob, lines: number[]}>} lines has the file's line for each line that COPY counts
+ * What the user has decided about a file.
+ *
+ * @typedef {[sheet: Sheet, targets: (Target | undefined)[], conventions: Conventions, repairs?: Repairs]} Reading
+ *   targets has one for each column of the file; undefined leaves the column out
  */
-export async function prepare({ text, delimiter, headerLine }, targets, conventions, repairs = NO_REPAIRS) {
+
+/**
+ * The rows as they are imported.
+ *
+ * @param {Reading} reading
+ * @param {(column: number, line: number, cell: string, value: string | null) => void} onChange is told each value that differs from its cell
+ */
+function* importedRows([sheet, targets, conventions, repairs = NO_REPAIRS], onChange) {
   const used = targets.flatMap((target, i) => (target ? [{ target, i }] : []));
-  /** @type {Blob[]} */
-  const parts = [];
-  let batch = [copyLine(used.map(({ target }) => target.name))];
-  const lines = [0, headerLine];
-  let isPadded = false;
-  for (const { line, cells } of records(text, delimiter)) {
-    if (line === headerLine) {
-      // In a file that was typed as "a, b", the space belongs to the delimiter.
-      isPadded = cells.length > 1 && cells.slice(1).every((cell) => cell?.startsWith(' '));
+  let trims = false;
+  for (const record of headerAndRows(sheet)) {
+    const { line, cells } = record;
+    if (line === sheet.headerLine) {
+      trims = !sheet.isExport && isPadded(cells);
+      continue;
     }
-    const kept = line > headerLine && repairs.apply({ line, cells });
+    const kept = (conventions.keepsBlankRows || !isBlank(record)) && repairs.apply(record);
     if (!kept) {
       continue;
     }
-    const cell = (/** @type {number} */ i) => (isPadded && kept[i] ? kept[i].trim() || null : (kept[i] ?? null));
-    const row = copyLine(used.map(({ target, i }) => valueFor(cell(i), target, conventions, line)));
+    const values = used.map(({ target, i }) => {
+      const cell = trims && kept[i] ? kept[i].trim() || null : (kept[i] ?? null);
+      const value = cell === null ? null : valueFor(cell, target, conventions, line, sheet.isExport);
+      const written = trims && cells[i] ? cells[i].replace(/^ /, '') || null : (cells[i] ?? null);
+      if (written !== null && written !== value) {
+        onChange(i, line, written, value);
+      }
+      return value;
+    });
+    yield { line, values };
+  }
+}
+
+/**
+ * @param {Sheet} sheet
+ * @param {(Target | undefined)[]} targets
+ * @param {Conventions} conventions
+ * @param {Repairs} [repairs]
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<{body: Blob, lines: number[], changes: Changes[]}>} lines has the file's line for each line that COPY counts
+ */
+export async function prepare(sheet, targets, conventions, repairs = NO_REPAIRS, signal = undefined) {
+  /** @type {Changes[]} */
+  const changes = targets.map(() => ({ count: 0, first: new Map() }));
+  const rows = importedRows([sheet, targets, conventions, repairs], (column, line, cell, value) => {
+    const { first } = changes[column];
+    changes[column].count++;
+    if (first.size < MAX_CHANGES && !first.has(cell)) {
+      first.set(cell, { line, value });
+    }
+  });
+  /** @type {Blob[]} */
+  const parts = [];
+  let batch = [copyLine(targets.flatMap((target) => target?.name ?? []))];
+  const lines = [0, sheet.headerLine];
+  for (const { line, values } of rows) {
+    const row = copyLine(values);
     for (let at = row.indexOf('\n'); at >= 0; at = row.indexOf('\n', at + 1)) {
       lines.push(line);
     }
     if (batch.push(row) === BATCH) {
       parts.push(new Blob(batch));
       batch = [];
-      await pause();
+      await pause(signal);
     }
   }
-  return { body: new Blob([...parts, ...batch], { type: 'text/csv' }), lines };
+  return { body: new Blob([...parts, ...batch], { type: 'text/csv' }), lines, changes };
+}
+
+/**
+ * Lists every value that differs from its cell, as a CSV file.
+ *
+ * @param {Reading} reading
+ * @param {string[]} headings of the line, the column, the cell and the value
+ */
+export async function listChanges(reading, headings) {
+  const fields = headings.map((name) => ({ name, dataTypeID: 0 }));
+  const header = csv({ fields, rows: [] });
+  const parts = [new Blob([header])];
+  /** @type {(string | null)[][]} */
+  const rows = [];
+  const flush = () => parts.push(new Blob([csv({ fields, rows: rows.splice(0) }).slice(header.length)]));
+  let read = 0;
+  for (const _ of importedRows(reading, (column, line, cell, value) => rows.push([String(line), reading[1][column]?.name ?? '', cell, value]))) {
+    if (++read % BATCH === 0) {
+      flush();
+      await pause(undefined);
+    }
+  }
+  flush();
+  return new Blob(parts, { type: 'text/csv' });
 }

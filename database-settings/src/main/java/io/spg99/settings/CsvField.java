@@ -5,17 +5,26 @@ import java.util.regex.Pattern;
 /** Writes a field of CSV as in RFC 4180, for the server and the client. The Console's {@code csv.js} has the same rules. */
 public final class CsvField {
 
-    /** What a spreadsheet may evaluate as a formula. Some skip white space first. */
-    private static final Pattern FORMULA = Pattern.compile("[\\s\\p{Z}\\uFEFF]*+[=+\\-@]|[\\t\\r]");
+    /**
+     * What a spreadsheet may evaluate as a formula. Some skip white space first. A text that already has
+     * apostrophes in front gets one more, so that a reader can always remove one.
+     */
+    private static final Pattern FORMULA = Pattern.compile("'*+(?:[\\s\\p{Z}\\uFEFF]*+[=+\\-@]|[\\t\\r])");
 
     private CsvField() {}
 
-    /** An empty text is quoted, because an empty field is NULL. An apostrophe keeps text from being a formula. */
+    /** An apostrophe keeps text from being a formula. */
     public static String of(String value, boolean isNumeric) {
         // The digit excludes -Infinity, which is a formula to a spreadsheet.
         boolean isNumber = isNumeric && value.chars().anyMatch(Character::isDigit);
-        String text = !isNumber && FORMULA.matcher(value).lookingAt() ? "'" + value : value;
-        return text.isEmpty() || needsQuotes(text) ? '"' + text.replace("\"", "\"\"") + '"' : text;
+        return exact(!isNumber && FORMULA.matcher(value).lookingAt() ? "'" + value : value);
+    }
+
+    /** Adds no apostrophe. Without quotes, COPY would read an empty text as NULL, and a backslash with a dot as the end. */
+    public static String exact(String text) {
+        return text.isEmpty() || text.equals("\\.") || needsQuotes(text)
+                ? '"' + text.replace("\"", "\"\"") + '"'
+                : text;
     }
 
     /** In many languages a spreadsheet also splits at semicolons or tabs. */

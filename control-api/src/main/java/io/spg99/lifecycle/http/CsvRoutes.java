@@ -55,6 +55,7 @@ final class CsvRoutes {
                                 database + "/export",
                                 request -> sql.tenantLogin(request).thenCompose(login -> export(request, login)))
                         .needs(Permission.CAN_CREATE_DB)
+                        .query("exact")
                         .body(List.of(SqlBody.QUERY, SqlBody.PARAMS))
                         .raw(),
                 Route.post(
@@ -80,10 +81,12 @@ final class CsvRoutes {
                     .thenApply(json -> new SqlBody(request, json.toArray()).statement())
                     .thenApply(query -> new SqlRequest(login, CsvExport.work(query), egress));
         };
-        return sql.runner().export(login, bytes, read, ClientGone.of(http)).thenCompose(answer -> switch (answer) {
-            case CsvExport.Begun begun -> CompletableFuture.completedStage(file(begun.csv(), egress));
-            case CsvExport.NotBegun refused -> respond(http, admitted.get(), refused.why(), egress);
-        });
+        return sql.runner()
+                .export(login, bytes, read, ClientGone.of(http), request.flag("exact"))
+                .thenCompose(answer -> switch (answer) {
+                    case CsvExport.Begun begun -> CompletableFuture.completedStage(file(begun.csv(), egress));
+                    case CsvExport.NotBegun refused -> respond(http, admitted.get(), refused.why(), egress);
+                });
     }
 
     private static HttpResponse file(Source<ByteString, ?> csv, SqlEgress egress) {

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.sql;
 
 import io.spg99.gateway.wire.BackendMessage;
+import io.spg99.settings.CsvField;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,12 +43,15 @@ public final class CsvExport implements Transfer {
     private static final Duration LAST_LINE_TIME = Duration.ofSeconds(1);
 
     private final Materializer materializer;
+    private final boolean isExact;
     private final CompletableFuture<Pair<List<ByteString>, Source<ByteString, NotUsed>>> begun =
             new CompletableFuture<>();
     private final ByteStringBuilder pending = new ByteStringBuilder();
     private List<BackendMessage.Field> fields = List.of();
 
-    CsvExport(Materializer materializer) {
+    /** @param isExact whether a text that looks like a formula stays as it is */
+    CsvExport(Materializer materializer, boolean isExact) {
+        this.isExact = isExact;
         this.materializer = materializer;
     }
 
@@ -60,23 +64,24 @@ public final class CsvExport implements Transfer {
     public synchronized boolean takes(BackendMessage message) {
         if (message instanceof BackendMessage.Fields described) {
             fields = described.fields();
-            line(fields.stream()
-                    .map(field -> CsvText.field(field.name(), false))
-                    .collect(Collectors.joining(",")));
+            line(fields.stream().map(field -> cell(field.name(), false)).collect(Collectors.joining(",")));
             return true;
         }
         if (message instanceof BackendMessage.Row row) {
             List<String> values = new ArrayList<>(fields.size());
             for (BackendMessage.Field field : fields) {
                 values.add(row.value()
-                        .map(value ->
-                                CsvText.field(value.toString(StandardCharsets.UTF_8), CsvText.isNumeric(field.type())))
+                        .map(value -> cell(value.toString(StandardCharsets.UTF_8), CsvText.isNumeric(field.type())))
                         .orElse(""));
             }
             line(String.join(",", values));
             return true;
         }
         return false;
+    }
+
+    private String cell(String value, boolean isNumeric) {
+        return isExact ? CsvField.exact(value) : CsvText.field(value, isNumeric);
     }
 
     private void line(String text) {

@@ -65,7 +65,12 @@ public final class CsvImport implements Transfer {
         statements.add(SqlWork.statement(
                 "COPY " + target + " (" + String.join(", ", names) + ") FROM STDIN (FORMAT csv, HEADER)", 0));
         SqlWork transaction = SqlWork.transaction("BEGIN", statements, false, false);
-        return new SqlWork(transaction.turns(), new SqlWork.Form(false, false, false, false), 0);
+        List<List<SqlStatement>> turns = new ArrayList<>(transaction.turns());
+        if (types.isEmpty()) {
+            // It needs a turn of its own, because PostgreSQL takes no statement while COPY waits for data.
+            turns.add(1, ImportedSequences.advance(target, columns));
+        }
+        return new SqlWork(turns, new SqlWork.Form(false, false, false, false), 0);
     }
 
     /** The search path may find a role's domain of the same name first. A keyword always means the built-in type. */

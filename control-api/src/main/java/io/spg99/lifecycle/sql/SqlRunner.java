@@ -113,8 +113,18 @@ public final class SqlRunner {
             long requestBytes,
             Supplier<CompletionStage<SqlRequest>> reader,
             CompletionStage<?> abandoned) {
+        return export(login, requestBytes, reader, abandoned, false);
+    }
+
+    /** @param isExact whether a text that looks like a formula stays as it is */
+    public CompletionStage<CsvExport.Answer> export(
+            SqlLogin login,
+            long requestBytes,
+            Supplier<CompletionStage<SqlRequest>> reader,
+            CompletionStage<?> abandoned,
+            boolean isExact) {
         return admit(login, requestBytes + STREAM_BYTES, reader, CsvExport.NotBegun::new, (request, slot) -> {
-            CsvExport export = new CsvExport(materializer);
+            CsvExport export = new CsvExport(materializer, isExact);
             return export.answer(start(request, slot, export, abandoned).outcome());
         });
     }

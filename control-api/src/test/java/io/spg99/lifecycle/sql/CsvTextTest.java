@@ -19,6 +19,9 @@ class CsvTextTest {
                 Stream.of("=1", "+1", "-1", "@a", "\t1", " =1", "\u00a0=1", "a;=1", "a-b", "")
                         .map(text -> CsvText.field(text, false))
                         .toList());
+        assertEquals("''=1", CsvText.field("'=1", false));
+        assertEquals("'tis", CsvText.field("'tis", false));
+        assertEquals("\"\\.\"", CsvText.field("\\.", false));
         assertEquals("-19.90", CsvText.field("-19.90", true));
         assertEquals("'-Infinity", CsvText.field("-Infinity", true));
     }

@@ -1,0 +1,150 @@
+// Exports generated tables and imports them with the Console's modules. CsvRoundTripIT runs this beside them.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+const { API, KEY, DATABASE, SEED } = process.env;
+
+// What the modules need of a browser.
+const ownFetch = fetch;
+globalThis.fetch = (path, options) => ownFetch(API + path, { ...options, headers: { ...options.headers, Authorization: `Bearer ${KEY}` } });
+Object.defineProperty(globalThis, 'localStorage', { value: { getItem: () => 'en' } });
+
+const { post, postForStream } = await import('./api.js');
+const { describeTable } = await import('./catalog.js');
+const { csv } = await import('./csv.js');
+const { ImportJob } = await import('./import-job.js');
+const { transact } = await import('./session.js');
+const { allRows, page, PAGE_ROWS, quoted } = await import('./statements.js');
+
+let state = Number(BigInt.asUintN(31, BigInt(SEED)));
+const below = (limit) => ((state = (Math.imul(state, 1103515245) + 12345) >>> 0) >>> 8) % limit;
+const pick = (choices) => choices[below(choices.length)];
+const times = (count, make) => Array.from({ length: count }, (_, i) => make(i));
+
+const PIECES = [...' ,;|\t\r\n"\'=+-@\\.\u00a0\ufeff\x1aaя😀7', '\r\n', "'=", '\\.', '\\N'];
+const WORDS = ['', ' ', 'NULL', 'n/a', 'Total', '007', '1,234', '1.2.10', '192.168.100.101', '+49 30 55501', '01/02/2026', 'TRUE', "''@a", '\\.', '-1'];
+const text = () => (below(3) ? times(below(5), () => pick(PIECES)).join('') : pick(WORDS));
+const oneOf = (...values) => () => pick(values);
+const FLOATS = oneOf('NaN', 'Infinity', '-Infinity', '-0', '1.234', '-1.234e20', '1e-7', '123456.7', '0.1');
+
+const TYPES = {
+  text,
+  'varchar(30)': text,
+  'char(20)': text,
+  smallint: () => String(below(60_000) - 30_000),
+  integer: oneOf('0', '2026', '-2147483648', '20260314'),
+  bigint: oneOf('9007199254740993', '-9223372036854775808', '1'),
+  numeric: oneOf('NaN', '-Infinity', '1.234', '123.456', '-0.10', '123456789012345678901234567890.000000000000000000001'),
+  'numeric(12,3)': () => String((below(2_000_000) - 1_000_000) / 1000),
+  real: FLOATS,
+  'double precision': FLOATS,
+  money: oneOf('1234.5', '-0.01', '1000000'),
+  boolean: oneOf('t', 'f'),
+  date: oneOf('2026-01-02', '0044-03-15 BC', '0001-01-01', '12026-01-02', '-infinity', 'infinity'),
+  timestamp: oneOf('2026-01-02 00:00', '1999-12-31 23:59:59.999999', '0044-03-15 10:00 BC', '-infinity'),
+  timestamptz: oneOf('2026-07-01 12:00:00.5+05:45', '1800-01-01 00:00+00', '0044-03-15 10:00+00 BC', 'infinity'),
+  time: oneOf('00:00', '24:00', '10:11:12.13'),
+  timetz: oneOf('10:00-03:30', '23:59:59+14'),
+  interval: oneOf('-1 day', '1 year -2 days +03:00', '-00:00:01', '0'),
+  uuid: oneOf('00000000-0000-0000-0000-000000000000', '123e4567-e89b-12d3-a456-426614174000'),
+  json: () => pick([` {"a":\t${JSON.stringify(text())},\r\n"a": 1.10} `, '-1', '""', 'null']),
+  jsonb: () => pick([JSON.stringify({ [text()]: [text()] }), '-9007199254740993.10', JSON.stringify(text()), 'null']),
+  xml: oneOf('', ' <a b="1,2"/> ', '=1'),
+  bytea: oneOf('\\x', '\\x00ff0d0a'),
+  inet: oneOf('192.168.100.101', '::1', '10.0.0.0/8'),
+  'bit varying': oneOf('', '0010'),
+  point: oneOf('(-1.5,2)'),
+  int4range: oneOf('empty', '[1,200)', '(,)'),
+  tsvector: oneOf('', "'a b':1 -c"),
+  'integer[]': oneOf('{}', '{101,102,103}', '[0:1]={NULL,-1}'),
+  'text[]': () => `{"${text().replace(/["\\]/g, '\\$&')}",NULL}`,
+  mood: oneOf('', ' calm ', '=wild', '1,5'),
+  amount: oneOf('1.234', '-5'),
+  pair: oneOf('(,)', '(-1,"a,b")'),
+};
+
+const NAMES = ['id', 'ID', ' id', 'a b', 'a_b', '2025', '2026', '1', '1,5', '2026-01-02', '=sum', "'=sum", '-', ' ', 'a|b', 'a;b', 'a"b', 'a\\', 'a\r\nb', 'имя'];
+
+const run = (...queries) => transact(DATABASE, queries.map((query) => (query.query ? query : { query })));
+const described = (name) => describeTable(DATABASE, 'public', name);
+const rowsOf = async (name) => (await run(`TABLE ${quoted(name)}`)).map((row) => JSON.stringify(row)).sort();
+
+async function exported(name, query = '') {
+  const statement = allRows(await described(name), { filters: [] });
+  return new Response(await postForStream(`${DATABASE}/export${query}`, statement)).blob();
+}
+
+/** Accepts all that the dialog proposes. A table that does not exist is created. */
+async function load(name, content) {
+  const job = new ImportJob(DATABASE, await described(name));
+  job.tableName = name;
+  job.read(() => job.open(new File([content], 'file.csv')));
+  await job.reading;
+  assert.equal(job.problem, '');
+  await job.send('public');
+  return job;
+}
+
+/** @returns {Promise<string[]>} the names of its columns */
+async function fill(name, types, names = NAMES) {
+  const free = [...names];
+  const columns = types.map(() => free.splice(below(free.length), 1)[0]);
+  const rows = times(1 + below(70), () => (below(8) ? types.map((type) => (below(6) ? TYPES[type]() : null)) : types.map(() => null)));
+  const values = rows.map((row, i) => `(${row.map((_, j) => `$${i * row.length + j + 1}`)})`);
+  await run(`CREATE TABLE ${quoted(name)} (${columns.map((column, i) => `${quoted(column)} ${types[i]}`)})`, {
+    query: `INSERT INTO ${quoted(name)} VALUES ${values}`,
+    params: rows.flat(),
+  });
+  return columns;
+}
+
+await run(`CREATE TYPE mood AS ENUM ('', ' calm ', '=wild', '1,5')`, 'CREATE DOMAIN amount AS numeric', 'CREATE TYPE pair AS (n int, note text)');
+
+test(`an export and an import into a table of the same shape give the same rows, with seed ${SEED}`, async () => {
+  for (const [round, first] of [...Object.keys(TYPES), 'text', 'text', 'text'].entries()) {
+    const [source, copy, exact] = ['source', 'copy', 'exact'].map((name) => `${name} "${round}`);
+    const types = [first, ...times(pick([0, 0, 1, 4, 9]), () => pick(Object.keys(TYPES)))];
+    await fill(source, types);
+    await run(...[copy, exact].map((name) => `CREATE TABLE ${quoted(name)} (LIKE ${quoted(source)})`));
+    const [file, rows] = [await exported(source), await rowsOf(source)];
+    const written = Buffer.from(await file.arrayBuffer()).toString();
+    const why = `${types}: ${JSON.stringify(written)}`;
+    const job = await load(copy, file).catch((error) => assert.fail(`${error.message} ${why}`));
+    assert.deepEqual(await rowsOf(copy), rows, why);
+    for (const [cell, { value }] of job.prepared.changes.flatMap((changes) => [...changes.first])) {
+      assert.equal(cell, `'${value}`, `only apostrophes are removed: ${why}`);
+    }
+    const { results } = await post(`${DATABASE}/sql`, { script: `TABLE ${quoted(source)}` });
+    assert.equal(csv(results[0]), written, 'the browser and the server write the same file');
+    if (round % 4 === 0) {
+      await post(`${DATABASE}/import?${new URLSearchParams({ table: exact })}`, await exported(source, '?exact=true'));
+      assert.deepEqual(await rowsOf(exact), rows, why);
+    }
+  }
+});
+
+test(`an export and a new table from it give the same values, with seed ${SEED}`, async () => {
+  const usual = ['text', 'varchar(30)', 'smallint', 'bigint', 'numeric', 'numeric(12,3)', 'boolean', 'date', 'timestamptz', 'uuid', 'jsonb', 'inet', 'integer[]'];
+  for (const [round, type] of usual.entries()) {
+    const columns = await fill(`old_${round}`, [type, pick(usual)], ['id', 'a b', '=sum', "'=sum", 'a;b', 'a"b', 'имя']);
+    // In a column with few texts, all can be numbers or dates. This row is neither.
+    await run(`ALTER TABLE old_${round} ADD n int`, `INSERT INTO old_${round} (n) VALUES (1)`);
+    const table = await described(`old_${round}`);
+    await run('SELECT', ...table.columns.filter(({ category }) => category === 'S').map(({ name }) => `UPDATE old_${round} SET ${quoted(name)} = 'x' WHERE n = 1`));
+    await load(`new_${round}`, await exported(`old_${round}`));
+    assert.deepEqual((await described(`new_${round}`)).columns.map(({ name }) => name), [...columns, 'n']);
+    assert.deepEqual(await rowsOf(`new_${round}`), await rowsOf(`old_${round}`));
+  }
+});
+
+test('sequences continue after the imported IDs, and never move back', async () => {
+  await run(
+    'CREATE SEQUENCE shared',
+    `CREATE TABLE item ("a""\\" serial, b bigint GENERATED ALWAYS AS IDENTITY, down int GENERATED BY DEFAULT AS IDENTITY (INCREMENT -1),
+      ahead int GENERATED BY DEFAULT AS IDENTITY (START 100), small int GENERATED BY DEFAULT AS IDENTITY (MAXVALUE 10),
+      other numeric DEFAULT nextval('shared'), first serial, absent serial)`,
+  );
+  await load('item', '"a""\\",b,down,ahead,small,other,first\n7,9007199254740993,-5,1,3,20,1\n2,1,-1,2,99,4,0\n');
+  assert.deepEqual(await run('INSERT INTO item DEFAULT VALUES RETURNING *'), [['8', '9007199254740994', '-6', '100', '4', '21', '2', '3']]);
+});

@@ -90,7 +90,7 @@ async function load(name, content) {
 async function fill(name, types, names = NAMES) {
   const free = [...names];
   const columns = types.map(() => free.splice(below(free.length), 1)[0]);
-  const rows = times(1 + below(70), () => (below(8) ? types.map((type) => (below(6) ? TYPES[type]() : null)) : types.map(() => null)));
+  const rows = times(types.length > 2 ? 70 : 1 + below(70), () => (below(8) ? types.map((type) => (below(6) ? TYPES[type]() : null)) : types.map(() => null)));
   const values = rows.map((row, i) => `(${row.map((_, j) => `$${i * row.length + j + 1}`)})`);
   await run(`CREATE TABLE ${quoted(name)} (${columns.map((column, i) => `${quoted(column)} ${types[i]}`)})`, {
     query: `INSERT INTO ${quoted(name)} VALUES ${values}`,
@@ -102,9 +102,11 @@ async function fill(name, types, names = NAMES) {
 await run(`CREATE TYPE mood AS ENUM ('', ' calm ', '=wild', '1,5')`, 'CREATE DOMAIN amount AS numeric', 'CREATE TYPE pair AS (n int, note text)');
 
 test(`an export and an import into a table of the same shape give the same rows, with seed ${SEED}`, async () => {
-  for (const [round, first] of [...Object.keys(TYPES), 'text', 'text', 'text'].entries()) {
+  // Wide tables cover all types with few requests. In narrow ones, the delimiter, the header and empty rows are hardest to tell.
+  const all = Object.keys(TYPES);
+  const narrow = times(4, (i) => times(1 + (i % 2), () => pick(all)));
+  for (const [round, types] of [all.slice(0, 17), all.slice(17), ['text'], ['text', 'text'], ...narrow].entries()) {
     const [source, copy, exact] = ['source', 'copy', 'exact'].map((name) => `${name} "${round}`);
-    const types = [first, ...times(pick([0, 0, 1, 4, 9]), () => pick(Object.keys(TYPES)))];
     await fill(source, types);
     await run(...[copy, exact].map((name) => `CREATE TABLE ${quoted(name)} (LIKE ${quoted(source)})`));
     const [file, rows] = [await exported(source), await rowsOf(source)];
@@ -117,7 +119,7 @@ test(`an export and an import into a table of the same shape give the same rows,
     }
     const { results } = await post(`${DATABASE}/sql`, { script: `TABLE ${quoted(source)}` });
     assert.equal(csv(results[0]), written, 'the browser and the server write the same file');
-    if (round % 4 === 0) {
+    if (round < 3) {
       await post(`${DATABASE}/import?${new URLSearchParams({ table: exact })}`, await exported(source, '?exact=true'));
       assert.deepEqual(await rowsOf(exact), rows, why);
     }
@@ -126,8 +128,8 @@ test(`an export and an import into a table of the same shape give the same rows,
 
 test(`an export and a new table from it give the same values, with seed ${SEED}`, async () => {
   const usual = ['text', 'varchar(30)', 'smallint', 'bigint', 'numeric', 'numeric(12,3)', 'boolean', 'date', 'timestamptz', 'uuid', 'jsonb', 'inet', 'integer[]'];
-  for (const [round, type] of usual.entries()) {
-    const columns = await fill(`old_${round}`, [type, pick(usual)], ['id', 'a b', '=sum', "'=sum", 'a;b', 'a"b', 'имя']);
+  for (const [round, types] of [usual.slice(0, 7), usual.slice(6)].entries()) {
+    const columns = await fill(`old_${round}`, types, ['id', 'a b', '=sum', "'=sum", 'a;b', 'a"b', 'имя']);
     // In a column with few texts, all can be numbers or dates. This row is neither.
     await run(`ALTER TABLE old_${round} ADD n int`, `INSERT INTO old_${round} (n) VALUES (1)`);
     const table = await described(`old_${round}`);

@@ -15,7 +15,7 @@ const { describeTable } = await import('./catalog.js');
 const { csv } = await import('./csv.js');
 const { ImportJob } = await import('./import-job.js');
 const { transact } = await import('./session.js');
-const { allRows, page, PAGE_ROWS, quoted } = await import('./statements.js');
+const { allRows, quoted } = await import('./statements.js');
 
 let state = Number(BigInt.asUintN(31, BigInt(SEED)));
 const below = (limit) => ((state = (Math.imul(state, 1103515245) + 12345) >>> 0) >>> 8) % limit;

@@ -5,7 +5,13 @@ import { readCatalog } from './session.js';
 /** More tables than this are found by searching. */
 export const MAX_LISTED = 2000;
 
-const OWN_SCHEMA = `n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', 'spg99') AND has_schema_privilege(n.oid, 'USAGE')`;
+/** Holds for a schema n that is neither PostgreSQL's nor the platform's. */
+export const USERS_SCHEMA = `n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', 'spg99', 'cron_internal')`;
+
+/** Holds for a relation c in a schema n, unless the scheduler of jobs keeps it for itself. */
+export const USERS_RELATION = `NOT (n.nspname = 'cron' AND c.relname ~ '^job_(change|plan)')`;
+
+const OWN_SCHEMA = `${USERS_SCHEMA} AND has_schema_privilege(n.oid, 'USAGE')`;
 
 const SCHEMAS = `SELECT n.nspname AS name, has_schema_privilege(n.oid, 'CREATE') AS "mayCreate" FROM pg_namespace n WHERE ${OWN_SCHEMA} ORDER BY 1`;
 
@@ -18,14 +24,15 @@ const RELATIONS = `SELECT schema, name, kind,
       ELSE pg_total_relation_size(oid) END::float8 AS bytes
   FROM (SELECT c.oid, n.nspname AS schema, c.relname AS name, c.relkind::text AS kind
     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-    WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND ${OWN_SCHEMA} AND strpos(lower(n.nspname || '.' || c.relname), lower($1)) > 0
+    WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND ${OWN_SCHEMA} AND ${USERS_RELATION}
+      AND strpos(lower(n.nspname || '.' || c.relname), lower($1)) > 0
     ORDER BY n.nspname <> 'public', 2, 3 LIMIT ${MAX_LISTED}) listed
   ORDER BY schema <> 'public', 1, 2`;
 
 const OID = `to_regclass(format('%I.%I', $1::text, $2::text))`;
 
 /** The key is the primary key, or else a unique index that covers all rows and has no nullable column. */
-const TABLE = `SELECT c.relkind::text AS kind, c.reltuples::float8 AS estimate,
+const TABLE = `SELECT c.relkind::text AS kind, c.reltuples::float8 AS estimate, c.relkind = 'r' AND c.relhassubclass AS "hasChildren",
     CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END AS definition,
     coalesce((SELECT k.names FROM pg_index i, LATERAL (
         SELECT json_agg(a.attname ORDER BY u.place) AS names, bool_and(a.attnotnull AND NOT EXISTS (SELECT FROM pg_constraint
@@ -61,6 +68,23 @@ const INDEXES = `SELECT c.relname AS name, pg_get_indexdef(c.oid) AS definition,
 const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(oid, true) AS definition FROM pg_constraint
   WHERE conrelid = ${OID} AND NOT (contype = 'n' AND convalidated) ORDER BY 1`;
 
+/** @param {string} relation @param {string} numbers of its columns */
+const namesOf = (relation, numbers) => `(SELECT json_agg(attname ORDER BY place) FROM unnest(${numbers}) WITH ORDINALITY u (number, place)
+    JOIN pg_attribute ON attrelid = ${relation} AND attnum = number)`;
+
+/** PostgreSQL repeats a foreign key for each partition that it refers to. */
+const REFERENCES = `SELECT n.nspname AS schema, c.relname AS name, ${namesOf('k.conrelid', 'k.conkey')} AS columns, ${namesOf('k.confrelid', 'k.confkey')} AS targets
+  FROM pg_constraint k JOIN pg_class c ON c.oid = k.confrelid JOIN pg_namespace n ON n.oid = c.relnamespace
+  WHERE k.conrelid = ${OID} AND k.contype = 'f' AND NOT EXISTS (SELECT FROM pg_constraint p WHERE p.oid = k.conparentid AND p.conrelid = k.conrelid)
+  ORDER BY cardinality(k.conkey), k.conname`;
+
+const DEPENDENTS = `WITH RECURSIVE reached (relation, deletes, is_start) AS (
+    SELECT ${OID}::oid, true, true
+    UNION SELECT conrelid, confdeltype = 'c', false FROM reached JOIN pg_constraint ON confrelid = relation
+      WHERE deletes AND contype = 'f' AND confdeltype IN ('c', 'n', 'd'))
+  SELECT relation::regclass::text AS name, deletes FROM reached JOIN pg_class c ON c.oid = relation WHERE NOT is_start
+    AND NOT (c.relispartition AND pg_partition_root(c.oid)::oid IN (SELECT relation FROM reached WHERE NOT is_start)) ORDER BY 1`;
+
 /**
  * @param {string} path of the database
  * @param {string} search a part of schema.table
@@ -78,7 +102,7 @@ export async function listTables(path, search) {
  * @returns {Promise<import('./types.js').Table | undefined>} undefined if there is none
  */
 export async function describeTable(path, schema, name) {
-  const queries = [TABLE, COLUMNS, INDEXES, CONSTRAINTS].map((query) => ({ query, params: [schema, name] }));
-  const [[table], columns, indexes, constraints] = await readCatalog(path, queries);
-  return table && { ...table, schema, name, columns, indexes, constraints };
+  const queries = [TABLE, COLUMNS, INDEXES, CONSTRAINTS, REFERENCES, DEPENDENTS].map((query) => ({ query, params: [schema, name] }));
+  const [[table], columns, indexes, constraints, references, dependents] = await readCatalog(path, queries);
+  return table && { ...table, schema, name, columns, indexes, constraints, references, dependents };
 }

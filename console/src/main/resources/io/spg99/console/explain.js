@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { planView } from './plan.js';
 import { transact } from './session.js';
+import { ownStatement } from './statements.js';
 import { ask, loadingView, why } from './ui.js';
 import { t } from './words.js';
 
@@ -41,9 +42,9 @@ export async function showPlan(path, text) {
   }
   try {
     const statements = [
-      { query: `SELECT pg_catalog.set_config('console.explain', $1, true)`, params: [`EXPLAIN (GENERIC_PLAN, FORMAT JSON) ${explainable(text)}`] },
-      { query: EXPLAIN },
-      { query: `SELECT pg_catalog.current_setting('console.explain')` },
+      { query: ownStatement(`SELECT pg_catalog.set_config('console.explain', $1, true)`), params: [`EXPLAIN (GENERIC_PLAN, FORMAT JSON) ${explainable(text)}`] },
+      { query: ownStatement(EXPLAIN) },
+      { query: ownStatement(`SELECT pg_catalog.current_setting('console.explain')`) },
     ];
     const [[plan]] = await transact(path, statements, { readOnly: true });
     outcome = planView(JSON.parse(plan ?? '[]'));

@@ -4,6 +4,7 @@ import { html, nothing } from 'lit-html';
 import { csv, NUMBERS } from './csv.js';
 import { saveFile } from './export.js';
 import { count, milliseconds } from './format.js';
+import { jsonButton, showValue } from './value-view.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').SqlResult} SqlResult */
@@ -11,14 +12,18 @@ import { t } from './words.js';
 /** A longer value is cut in the table; the CSV has all of it. */
 const SHOWN_LENGTH = 500;
 
-/** @param {string | null} value @param {string} kind */
-function cellView(value, kind) {
+/** PostgreSQL's types json and jsonb. */
+const JSON_TYPES = [114, 3802];
+
+/** @param {string | null} value @param {string} kind @param {SqlResult['fields'][0]} field */
+function cellView(value, kind, { name, dataTypeID }) {
   if (value === null) {
     return html`<td class="null ${kind}">NULL</td>`;
   }
+  const json = JSON_TYPES.includes(dataTypeID) ? jsonButton(name, () => showValue(name, value, true)) : nothing;
   return value.length > SHOWN_LENGTH
-    ? html`<td title=${t('sql_cut', { count: count(value.length) })}>${value.slice(0, SHOWN_LENGTH)}…</td>`
-    : html`<td class=${kind}>${value}</td>`;
+    ? html`<td title=${t('sql_cut', { count: count(value.length) })}>${json}${value.slice(0, SHOWN_LENGTH)}…</td>`
+    : html`<td class=${kind}>${json}${value}</td>`;
 }
 
 /**
@@ -54,7 +59,7 @@ export function resultView(result, maxRows) {
       ? html`<div class="rows" tabindex="0">
           <table>
             <thead><tr>${fields.map((field, i) => html`<th scope="col" class=${kinds[i]}>${field.name}</th>`)}</tr></thead>
-            <tbody>${rows.map((row) => html`<tr>${row.map((value, i) => cellView(value, kinds[i]))}</tr>`)}</tbody>
+            <tbody>${rows.map((row) => html`<tr>${row.map((value, i) => cellView(value, kinds[i], fields[i]))}</tr>`)}</tbody>
           </table>
         </div>`
       : nothing}

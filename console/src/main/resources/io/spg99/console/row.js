@@ -1,148 +1,158 @@
-// The dialogs that insert, edit and delete one row.
+// The dialogs that insert, edit and delete rows.
 
 import { html, nothing } from 'lit-html';
-import { live } from 'lit-html/directives/live.js';
 import { ApiError } from './api.js';
+import { Field } from './field.js';
 import { count } from './format.js';
+import { jsonTypeOf } from './json.js';
 import { transact } from './session.js';
-import { deleteRow, EDITED_LENGTH, insertRow, ONE_ROW, oneRow, updateRow } from './statements.js';
-import { ask, Refusal, say, valueOf, why } from './ui.js';
+import { deleteRows, insertRow, ONE_ROW, oneRow, updateRow } from './statements.js';
+import { ask, Refusal, say, why } from './ui.js';
+import { showValue } from './value-view.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Table} Table */
 /** @typedef {import('./statements.js').Assignment} Assignment */
 
-/** One column in the form. A value is text, null for NULL, or undefined for the column's default. */
-class Field {
-  /** @param {import('./types.js').Column} column @param {string | null | undefined} value */
-  constructor(column, value) {
-    this.column = column;
-    this.before = value;
-    this.value = value;
-    /** Only the beginning was read, so it must never be written back. */
-    this.isCut = (value?.length ?? 0) > EDITED_LENGTH;
-  }
+/** The table that is changed, and how to read its rows again. @typedef {{path: string, table: Table, reload: () => void}} Grid */
 
-  /** A text area reports every line break as LF. A value that had CRLF keeps it. @param {string} text */
-  type(text) {
-    const hadCrLf = this.before?.includes('\r\n') && !/(^|[^\r])\n/.test(this.before);
-    this.value = hadCrLf ? text.replaceAll('\n', '\r\n') : text;
-  }
+/** The editor of a cell needs about this much room, in pixels. data.css has its width too. */
+const EDITOR = { width: 420, height: 260, margin: 12 };
 
-  /** @param {number} index */
-  view(index) {
-    const { name, type, isNullable, isFixed, default: byDefault } = this.column;
-    /** @param {null | undefined} special @param {string} text */
-    const box = (special, text) => {
-      const toggle = () => (this.value = this.value === special ? (this.before ?? this.column.choices?.[0] ?? '') : special);
-      return html`<label class="check"
-        ><input type="checkbox" aria-label="${text}: ${name}" .checked=${live(this.value === special)} @input=${toggle} />${text}</label
-      >`;
-    };
-    const note = isFixed ? t('row_generated') : this.isCut ? t('row_too_long', { count: count(EDITED_LENGTH) }) : '';
-    return html`<div class="field">
-      <label for="field-${index}">${name} <small>${type}</small></label>
-      ${note ? nothing : html`${isNullable ? box(null, 'NULL') : nothing} ${byDefault === null ? nothing : box(undefined, t('default'))}`}
-      ${this.inputView(`field-${index}`, Boolean(note))} ${note ? html`<small>${note}</small>` : nothing}
-    </div>`;
-  }
-
-  /** @param {string} id @param {boolean} isLocked */
-  inputView(id, isLocked) {
-    const { choices, default: byDefault } = this.column;
-    const instead = this.value === null ? 'NULL' : this.value === undefined ? (byDefault ?? '') : t('row_empty');
-    const onInput = (/** @type {Event} */ event) => this.type(valueOf(event));
-    if (choices && !isLocked) {
-      return html`<select id=${id} @input=${onInput}>
-        <option disabled .selected=${live(!choices.some((choice) => choice === this.value))}>${instead}</option>
-        ${choices.map((choice) => html`<option value=${choice} .selected=${live(choice === this.value)}>${choice}</option>`)}
-      </select>`;
-    }
-    const text = this.isCut ? `${this.value?.slice(0, 500)}…` : (this.value ?? '').replace(/\r\n?/g, '\n');
-    return html`<textarea id=${id} rows="1" spellcheck="false" ?readonly=${isLocked} placeholder=${instead} .value=${live(text)} @input=${onInput}></textarea>`;
-  }
-}
-
-/** @param {number} rows that a key has matched instead of one */
-const notOneRow = (rows) => new Refusal(t(rows === 0 ? 'row_gone' : 'row_not_unique'));
+/** @param {number} rows that the keys have matched @param {number} expected */
+const mismatch = (rows, expected = 1) => new Refusal(t(rows > expected ? 'row_not_unique' : expected > 1 ? 'rows_gone' : 'row_gone'));
 
 /**
- * @param {string} path of the database
+ * @param {Grid} grid
  * @param {import('./types.js').Statement[]} statements
- * @param {Assignment[]} assignments whose values are the first parameters
+ * @param {AbortSignal} signal closes the request, at which the server rolls it back
+ * @param {{assignments?: Assignment[], rows?: number}} about the values that are the first parameters, and how many rows must change
  */
-async function change(path, statements, assignments) {
+async function change({ path, reload }, statements, signal, { assignments = [], rows }) {
   try {
-    await transact(path, statements);
+    await transact(path, statements, { signal });
+    reload();
   } catch (error) {
     if (!(error instanceof ApiError) || error.status === 0) {
-      throw new Refusal(t('sql_check'));
+      // The commit may have come first, and then the rows show it.
+      reload();
+      throw signal.aborted ? error : new Refusal(t('sql_check'));
     }
     if (error.body.constraint === ONE_ROW) {
-      throw notOneRow(Number(error.body.detail));
+      throw mismatch(Number(error.body.detail), rows);
     }
     // PostgreSQL names the parameter that it cannot read, but not its column.
     const parameter = Number(/parameter \$(\d+)/.exec(error.body.where ?? '')?.[1]);
-    const column = assignments.filter(({ value }) => value !== undefined)[parameter - 1]?.column;
+    const column = assignments.filter(({ value }) => value !== undefined)[parameter - 1]?.column ?? error.body.column;
     throw column ? new Refusal(`${t('row_in_column', { column })} ${why(error)}`) : error;
   }
 }
 
-/** @param {string} title @param {Field[]} fields @param {() => Promise<void>} work */
-function askForRow(title, fields, work) {
-  ask({ title, action: t('save'), wide: true, view: () => fields.map((field, i) => field.view(i)), work });
+/** @param {string} title @param {Field[]} fields @param {(signal: AbortSignal) => Promise<void>} save @param {() => unknown} [view] */
+function askForFields(title, fields, save, view = () => fields.map((field, i) => field.view(i))) {
+  const unsaved = () => (fields.some(({ isChanged }) => isChanged) ? t('row_unsaved') : '');
+  ask({ title, action: t('save'), wide: true, stoppable: true, unsaved, view, work: (_, cancelled) => save(cancelled) });
 }
 
 /** @param {Field[]} fields @returns {Assignment[]} */
 const assignmentsOf = (fields) => fields.map(({ column, value }) => ({ column: column.name, value }));
 
-/** @param {string} path of the database @param {Table} table @param {() => void} then */
-export function askToInsert(path, table, then) {
-  const fields = table.columns.map((column) => new Field(column, column.default !== null ? undefined : column.isNullable ? null : ''));
-  askForRow(t('row_insert_into', table), fields, async () => {
+/** A required column that the user skips is left out, so that PostgreSQL refuses the row unless a trigger fills it. @param {Grid} grid */
+export function askToInsert(grid) {
+  const { table } = grid;
+  const fields = table.columns.map((column) => new Field(column, column.default === null && column.isNullable ? null : undefined));
+  askForFields(t('row_insert_into', table), fields, async (signal) => {
     const assignments = assignmentsOf(fields.filter(({ value }) => value !== undefined));
-    await change(path, insertRow(table, assignments), assignments);
+    await change(grid, insertRow(table, assignments), signal, { assignments });
     say(t('row_inserted'));
-    then();
   });
+}
+
+/** Reads a row again, because the grid has only the beginning of long values. @param {Grid} grid @param {string[]} key */
+export async function readRow({ path, table, reload }, key) {
+  const rows = await transact(path, [oneRow(table, key)], { readOnly: true });
+  if (rows.length !== 1) {
+    reload();
+    throw mismatch(rows.length);
+  }
+  return rows[0];
+}
+
+/** Writes only the changed columns. @param {Grid} grid @param {string[]} key @param {Field[]} fields @param {AbortSignal} signal */
+async function saveChanges(grid, key, fields, signal) {
+  const assignments = assignmentsOf(fields.filter(({ isChanged }) => isChanged));
+  if (assignments.length > 0) {
+    await change(grid, updateRow(grid.table, key, assignments), signal, { assignments });
+    say(t('saved'));
+  }
+}
+
+/** @param {Grid} grid @param {string[]} key */
+export async function askToEdit(grid, key) {
+  const row = await readRow(grid, key);
+  const fields = grid.table.columns.map((column, i) => new Field(column, row[i]));
+  askForFields(t('row_edit', { key: keyText(grid.table, key) }), fields, (signal) => saveChanges(grid, key, fields, signal));
 }
 
 /**
- * Reads the row again, because the grid has only the beginning of long values. Only changed columns are written.
+ * Opens the editor of one value at its cell. A value that cannot be changed is only shown.
  *
- * @param {string} path of the database
- * @param {Table} table
+ * @param {Grid} grid
  * @param {string[]} key
- * @param {() => void} then
+ * @param {number} index of the column
+ * @param {Element} cell
  */
-export async function askToEdit(path, table, key, then) {
-  const rows = await transact(path, [oneRow(table, key)], { readOnly: true });
-  if (rows.length !== 1) {
-    then();
-    throw notOneRow(rows.length);
+export async function askToEditCell(grid, key, index, cell) {
+  const column = grid.table.columns[index];
+  const value = (await readRow(grid, key))[index];
+  const field = new Field(column, value);
+  if (field.isLocked) {
+    showValue(column.name, value, !!jsonTypeOf(column));
+    return;
   }
-  const fields = table.columns.map((column, i) => new Field(column, rows[0][i]));
-  askForRow(t('row_edit', { key: keyText(table, key) }), fields, async () => {
-    const assignments = assignmentsOf(fields.filter(({ value, before }) => value !== before));
-    if (assignments.length > 0) {
-      await change(path, updateRow(table, key, assignments), assignments);
-      say(t('saved'));
-      then();
+  const hasLines = /[\r\n]/.test(field.before ?? '');
+  const onKey = (/** @type {KeyboardEvent} */ event) => {
+    const saves = event.ctrlKey || event.metaKey || (!hasLines && !event.shiftKey);
+    if (event.key === 'Enter' && saves && !event.isComposing && event.target instanceof HTMLTextAreaElement) {
+      event.preventDefault();
+      event.target.form?.requestSubmit();
     }
-  });
+  };
+  const view = () => html`<div class="cell-editor" @keydown=${onKey}>
+    ${field.view(index, true)} ${column.choices ? nothing : html`<small>${t(hasLines ? 'cell_keys_lines' : 'cell_keys')}</small>`}
+  </div>`;
+  askForFields(t('row_edit', { key: keyText(grid.table, key) }), [field], (signal) => saveChanges(grid, key, [field], signal), view);
+  const dialog = document.querySelector('.cell-editor')?.closest('dialog');
+  if (dialog) {
+    const { left, top } = cell.getBoundingClientRect();
+    const within = (/** @type {number} */ wanted, /** @type {number} */ room) => `${Math.max(EDITOR.margin, Math.min(wanted, room - EDITOR.margin))}px`;
+    dialog.style.setProperty('--left', within(left, innerWidth - EDITOR.width));
+    dialog.style.setProperty('--top', within(top, innerHeight - EDITOR.height - (hasLines ? EDITOR.height : 0)));
+    dialog.querySelector('textarea')?.setSelectionRange(0, hasLines ? 0 : (field.before?.length ?? 0));
+    dialog.querySelector('textarea')?.scrollTo(0, 0);
+  }
 }
 
-/** @param {string} path of the database @param {Table} table @param {string[]} key @param {() => void} then */
-export function askToDeleteRow(path, table, key, then) {
+/** @param {Grid} grid @param {string[][]} keys */
+export function askToDelete(grid, keys) {
+  const { table } = grid;
+  const isOne = keys.length === 1;
+  /** @param {boolean} deletes @param {string} word */
+  const dependentsView = (deletes, word) => {
+    const names = table.dependents.filter((one) => one.deletes === deletes).map(({ name }) => name);
+    return names.length > 0 ? html`<p>${t(word, { tables: names.join(', ') })}</p>` : nothing;
+  };
   ask({
-    title: t('row_delete_question'),
+    title: isOne ? t('row_delete_question') : t('rows_delete_question', { count: count(keys.length) }),
     action: t('delete'),
     dangerous: true,
-    view: () => html`<p><code>${keyText(table, key)}</code></p><p>${t('row_delete_hint', table)}</p>`,
-    work: async () => {
-      await change(path, deleteRow(table, key), []);
-      say(t('row_deleted'));
-      then();
+    stoppable: true,
+    view: () => html`<ul class="row-keys" tabindex=${isOne ? nothing : 0}>${keys.map((key) => html`<li><code>${keyText(table, key)}</code></li>`)}</ul>
+      <p>${t(isOne ? 'row_delete_hint' : 'rows_delete_hint', table)}</p>
+      ${dependentsView(true, 'row_delete_cascades')} ${dependentsView(false, 'row_delete_resets')}`,
+    work: async (_, cancelled) => {
+      await change(grid, deleteRows(table, keys), cancelled, { rows: keys.length });
+      say(isOne ? t('row_deleted') : t('rows_deleted', { count: count(keys.length) }));
     },
   });
 }

@@ -26,12 +26,13 @@ const USUAL_PATH = {
  *
  * @param {string} path of the database
  * @param {Statement[]} queries
+ * @param {AbortSignal} [signal]
  * @returns {Promise<any[][]>} the rows of each query, as objects
  */
-export async function readCatalog(path, queries) {
+export async function readCatalog(path, queries, signal) {
   const cursors = queries.map((statement, i) => ({ ...statement, query: ownStatement(`DECLARE own_${i} CURSOR FOR ${statement.query}`) }));
   const fetches = queries.map((_, i) => ({ query: ownStatement(`FETCH ALL FROM own_${i}`) }));
-  const { results } = await post(`${path}/sql`, { queries: [BUILT_IN_PATH, ...cursors, USUAL_PATH, ...fetches], read_only: true });
+  const { results } = await post(`${path}/sql`, { queries: [BUILT_IN_PATH, ...cursors, USUAL_PATH, ...fetches], read_only: true }, undefined, signal);
   return results.slice(-queries.length).map((/** @type {{rows: any[]}} */ result) => result.rows);
 }
 

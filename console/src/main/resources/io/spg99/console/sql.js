@@ -8,10 +8,12 @@ import { count } from './format.js';
 import { askToSave, historyView } from './history.js';
 import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
+import { isBackslashCommand, KNOWN_COMMANDS, runBackslashCommand } from './psql.js';
 import { resultView } from './results.js';
 import { keptPages } from './rights.js';
 import { readCatalog } from './session.js';
-import { errorKind, update, why } from './ui.js';
+import { structureView } from './structure.js';
+import { ask, errorKind, update, why } from './ui.js';
 import { t } from './words.js';
 import './words-data.js';
 
@@ -22,6 +24,17 @@ import './words-data.js';
 const MAX_ROWS = 1000;
 
 const EXPLAIN = 'EXPLAIN (FORMAT JSON) ';
+const ANALYZE = 'EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) ';
+
+/** The buttons put their own EXPLAIN in the place of the user's. */
+const TYPED_EXPLAIN = /^\s*explain\b(?:\s*\((?!\s*(?:select|with|values|table)\b)[^()]*\)|(?:\s+(?:analy[sz]e|verbose)\b)*)/i;
+
+/** PostgreSQL's error for a write in a read-only transaction. */
+const READ_ONLY = '25006';
+
+/** Statements other than SET whose effect ends with the session. */
+const CREATES_TEMPORARY = /\bcreate\s+(?:local\s+)?temp(?:orary)?\b/i;
+const SESSION_COMMANDS = ['SET', 'PREPARE', 'LISTEN'];
 
 /** Columns that are offered: more would take long to find one in. */
 const MAX_COLUMNS = 10000;
@@ -51,9 +64,9 @@ export function sqlPageOf(host) {
   page.host = host;
   keptPages.delete(key);
   keptPages.set(key, page);
-  if (keptPages.size > KEPT_PAGES) {
-    const [oldest] = keptPages.keys();
-    keptPages.delete(oldest);
+  const kept = [...keptPages].filter(([, other]) => other instanceof SqlPage);
+  if (kept.length > KEPT_PAGES) {
+    keptPages.delete(kept[0][0]);
   }
   return page;
 }
@@ -80,6 +93,10 @@ class SqlPage {
     this.answer = undefined;
     /** @type {unknown} */
     this.plan = undefined;
+    /** What \d has found. @type {import('./types.js').Table[] | undefined} */
+    this.tables = undefined;
+    /** The name of a text that is shown above the output. */
+    this.note = '';
     /** @type {unknown} */
     this.problem = undefined;
   }
@@ -99,6 +116,9 @@ class SqlPage {
 
   run() {
     const { text, start } = this.editor.chosen();
+    if (isBackslashCommand(text)) {
+      return this.ask((signal) => this.answerPsql(text, signal));
+    }
     const wasRestored = this.isOutdated();
     return this.ask(async (signal) => {
       /** @type {SqlAnswer} */
@@ -107,6 +127,11 @@ class SqlPage {
       if (answer.error) {
         this.editor.markError(text, start, answer.error);
       }
+      if (answer.error?.code === '42601' && Array.from(text)[Number(answer.error.position) - 1] === '\\') {
+        this.note = 'sql_psql_help';
+      } else if (answer.results.some(({ command }) => SESSION_COMMANDS.includes(command)) || (!answer.error && CREATES_TEMPORARY.test(text))) {
+        this.note = 'sql_session_ended';
+      }
       if (wasRestored || !this.editor.knowsSchema() || CHANGES_SCHEMA.test(text)) {
         this.loadSchema();
       }
@@ -114,20 +139,77 @@ class SqlPage {
     });
   }
 
+  /** @param {string} text @param {AbortSignal} signal */
+  async answerPsql(text, signal) {
+    const found = await runBackslashCommand(this.database, text, signal);
+    if (!found) {
+      this.note = 'sql_psql_help';
+    } else if ('tables' in found) {
+      this.tables = found.tables;
+    } else {
+      const { names, rows, isCut } = found;
+      const fields = names.map((name) => ({ name, dataTypeID: 0 }));
+      const milliseconds = Date.now() - this.begun;
+      this.answer = { results: [{ command: text.trim(), rowCount: rows.length, truncated: isCut, milliseconds, fields, rows, outcome: 'committed' }], notices: [], error: null };
+    }
+    return !!found || text.trim() === '\\?';
+  }
+
   explain() {
-    const { text, start } = this.editor.chosen();
-    return this.ask(async (signal) => {
-      // One statement, or none: with several, all but the first would run.
-      const found = await runSql(this.path, { query: EXPLAIN + text, read_only: true }, signal);
-      if (found.code) {
-        const error = { ...found, position: found.position && String(Number(found.position) - EXPLAIN.length) };
-        this.answer = { results: [], notices: [], error };
-        this.editor.markError(text, start, error);
-      } else {
-        this.plan = found.rows[0]['QUERY PLAN'];
-      }
-      return !found.code;
+    const chosen = this.editor.chosen();
+    return this.ask((signal) => this.fetchPlan(EXPLAIN, chosen, true, signal));
+  }
+
+  /** A statement is first run read-only. If PostgreSQL refuses that, the user decides whether it may write and be rolled back. */
+  async analyze() {
+    const chosen = this.editor.chosen();
+    const { readOnly } = this;
+    let writes = false;
+    await this.ask(async (signal) => {
+      const isDone = await this.fetchPlan(ANALYZE, chosen, true, signal);
+      writes = !readOnly && this.answer?.error?.code === READ_ONLY;
+      return isDone;
     });
+    if (!writes || !this.editor.place.isConnected) {
+      return;
+    }
+    this.answer = undefined;
+    this.summary = '';
+    this.editor.clearError();
+    update();
+    const analyzeWrite = async (/** @type {AbortSignal} */ signal) => {
+      const isDone = await this.fetchPlan(ANALYZE, chosen, false, signal);
+      this.note = isDone ? 'sql_analyze_rolled_back' : '';
+      return isDone;
+    };
+    ask({
+      title: t('sql_analyze_question'),
+      action: t('sql_analyze_write'),
+      view: () => html`<p>${t('sql_analyze_writes')}</p><p>${t('sql_analyze_remains')}</p>`,
+      // The page has its own Cancel for the run.
+      work: async () => void this.ask(analyzeWrite),
+    });
+  }
+
+  /**
+   * Commits nothing. PostgreSQL refuses a text with several statements, of which all but the first would run.
+   *
+   * @param {string} explain the command with its options
+   * @param {{text: string, start: number}} chosen
+   * @param {boolean} readOnly
+   * @param {AbortSignal} signal
+   */
+  async fetchPlan(explain, chosen, readOnly, signal) {
+    const text = chosen.text.replace(TYPED_EXPLAIN, '');
+    const found = await runSql(this.path, { queries: [{ query: explain + text }, { query: 'ROLLBACK' }], read_only: readOnly }, signal);
+    if (found.code) {
+      const error = { ...found, position: found.position && String(Number(found.position) - explain.length) };
+      this.answer = { results: [], notices: [], error };
+      this.editor.markError(text, chosen.start + chosen.text.length - text.length, error);
+    } else {
+      this.plan = found.results[0].rows[0]['QUERY PLAN'];
+    }
+    return !found.code;
   }
 
   /** @param {(signal: AbortSignal) => Promise<boolean>} work tells whether all of it went well */
@@ -140,7 +222,8 @@ class SqlPage {
     this.queries.remember(this.editor.chosen().text.trim());
     this.begun = Date.now();
     this.timeline = this.host.database?.timeline_id;
-    this.answer = this.plan = this.problem = this.export.problem = undefined;
+    this.answer = this.plan = this.tables = this.problem = this.export.problem = undefined;
+    this.note = '';
     this.summary = t('sql_running');
     this.editor.clearError();
     update();
@@ -188,6 +271,7 @@ class SqlPage {
             ? html`<button class="danger" @click=${() => this.running?.abort()}>${t('cancel')}</button>`
             : html`<button class="primary" ?disabled=${!this.editor.isReady} @click=${() => this.run()}>${t('sql_run')} <kbd>Ctrl ↵</kbd></button>`}
           <button class="quiet" ?disabled=${!!this.running || !this.editor.isReady} @click=${() => this.explain()}>${t('sql_explain')}</button>
+          <button class="quiet" title=${t('sql_analyze_hint')} ?disabled=${!!this.running || !this.editor.isReady} @click=${() => this.analyze()}>${t('sql_analyze')}</button>
           <button class="quiet" ?disabled=${isEmpty} @click=${() => askToSave(this.queries, this.editor.chosen().text)}>${t('sql_save')}</button>
           ${this.export.buttonView('export', () => ({ query: this.editor.chosen().text }), isEmpty)}
           <label class="check"><input type="checkbox" name="read_only" .checked=${this.readOnly} @change=${toggle} />${t('sql_read_only')}</label>
@@ -201,10 +285,13 @@ class SqlPage {
 
   outputView() {
     // An error stays, because the restore may be its cause.
-    if (this.isOutdated() && (this.plan || this.answer?.results.length)) {
+    if (this.isOutdated() && (this.plan || this.tables || this.answer?.results.length)) {
       return html`<p class="hint">${t('sql_outdated')}</p>${this.answer?.error ? this.errorView(this.answer.error) : nothing}`;
     }
-    return html`${this.plan ? planView(this.plan) : nothing} ${this.answer ? this.answerView(this.answer) : html`<p class="hint">${t('sql_hint')}</p>`}`;
+    const { note, plan, tables, answer } = this;
+    return html`${note ? html`<p class="run-note" role="status">${t(note, { commands: KNOWN_COMMANDS })}</p>` : nothing} ${plan ? planView(plan) : nothing}
+    ${tables?.map((table) => html`<section class="table described"><h2>${table.schema}.${table.name}</h2>${structureView(table)}</section>`)}
+    ${answer ? this.answerView(answer) : note || plan || tables ? nothing : html`<p class="hint">${t('sql_hint')}</p>`}`;
   }
 
   /** @param {SqlAnswer} answer */

@@ -5,7 +5,8 @@
 /** @typedef {import('./types.js').Statement} Statement */
 /** @typedef {import('./types.js').Table} Table */
 /** @typedef {{column: string, operator: string, value: string}} Filter */
-/** @typedef {{filters: Filter[], sort?: {column: string, descending: boolean}}} Selection */
+/** @typedef {{column: string, descending: boolean, asText?: boolean}} Sort  asText is for a type that has no order */
+/** @typedef {{filters: Filter[], sort?: Sort}} Selection */
 /** @typedef {{column: string, value: string | null | undefined}} Assignment  undefined is the column's default */
 
 export const PAGE_ROWS = 50;
@@ -16,7 +17,7 @@ export const SHOWN_LENGTH = 200;
 /** A longer value cannot be edited. */
 export const EDITED_LENGTH = 200_000;
 
-/** The name in the error of a change whose key did not match exactly one row. Its detail is the number of rows. */
+/** The name in the error of a change whose keys did not match one row each. Its detail is the number of rows. */
 export const ONE_ROW = 'console_one_row';
 
 /** A role can create arrays, composite types, enums and ranges, and its own function that casts them to text. */
@@ -74,10 +75,22 @@ function statement(write) {
   return { query: write((value) => `$${params.push(value)}`), params };
 }
 
-/** The key breaks ties, so that no row is on two pages. Alone, it lets an index give the order. @param {Table} table @param {Selection} selection */
-function order({ key }, { sort }) {
-  const columns = [...new Set([...(sort ? [sort.column] : []), ...key])];
-  return columns.length ? ` ORDER BY ${columns.map((column) => of(column) + (sort?.descending ? ' DESC' : '')).join(', ')}` : '';
+/**
+ * Leaves no two different rows equal, so that no row is on two pages. The key alone lets an index give the order, but it is
+ * not unique among inheriting tables. A stored row has its place in the file, and a row of a view has only its values.
+ *
+ * @param {Table} table
+ * @param {Selection} selection
+ * @returns {string} empty for unsorted rows without a key
+ */
+function order(table, { sort }) {
+  const { key, kind, hasChildren } = table;
+  if (!sort && key.length === 0) {
+    return '';
+  }
+  const first = sort ? [sort.asText ? textOf(columnOf(table, sort.column)) : of(sort.column)] : [];
+  const last = key.length > 0 && !hasChildren ? [] : ['r', 'p', 'm'].includes(kind) ? ['t.tableoid', 't.ctid'] : ['pg_catalog.concat(t.*) COLLATE pg_catalog."C"'];
+  return ` ORDER BY ${[...new Set([...first, ...key.map(of), ...last])].map((one) => one + (sort?.descending ? ' DESC' : '')).join(', ')}`;
 }
 
 /** @param {Table} table @param {Selection} selection @param {(value: string) => string} parameter */
@@ -95,18 +108,21 @@ const cut = (table, length) => table.columns.map((column) => `pg_catalog.left(${
  * @param {Table} table
  * @param {Selection} selection
  * @param {number} offset
+ * @param {{rows: number, length: number}} [limits] of the rows and of each value
  * @returns {Statement[]}
  */
-export function page(table, selection, offset) {
+export function page(table, selection, offset, { rows, length } = { rows: PAGE_ROWS + 1, length: SHOWN_LENGTH }) {
   const sorted = order(table, selection);
-  const rows = statement(
-    (parameter) =>
-      `SELECT ${[...cut(table, SHOWN_LENGTH), ...table.key.map(of)].join(', ')} FROM (SELECT * ${from(table, selection, parameter)}${sorted}` +
-      ` LIMIT ${PAGE_ROWS + 1} OFFSET ${parameter(String(offset))}) t${sorted}`,
-  );
-  // Without a key, pages fit together only if each scan reads the table in the same order.
-  const steady = ['SET LOCAL synchronize_seqscans = off', 'SET LOCAL max_parallel_workers_per_gather = 0'];
-  return [...(table.key.length ? [] : steady.map((query) => ({ query: ownStatement(query) }))), rows];
+  const values = [...cut(table, length), ...table.key.map(of)].join(', ');
+  if (sorted) {
+    return [
+      statement((parameter) => `SELECT ${values} FROM (SELECT * ${from(table, selection, parameter)}${sorted} LIMIT ${rows} OFFSET ${parameter(String(offset))}) t`),
+    ];
+  }
+  // Unsorted pages fit together only if each is read in the same way. With LIMIT, the plan and the sorts of a view depend on the page.
+  const cursor = statement((parameter) => ownStatement(`DECLARE page NO SCROLL CURSOR FOR SELECT ${values} ${from(table, selection, parameter)}`));
+  const own = (/** @type {string} */ query) => ({ query: ownStatement(query) });
+  return [own('SET LOCAL synchronize_seqscans = off'), own('SET LOCAL cursor_tuple_fraction = 0'), cursor, own(`MOVE ${offset} IN page`), own(`FETCH ${rows} FROM page`)];
 }
 
 /** @param {Table} table @param {Selection} selection */
@@ -119,43 +135,51 @@ export function countRows(table, selection) {
   return statement((parameter) => `SELECT pg_catalog.count(*) ${from(table, selection, parameter)}`);
 }
 
-/** @param {Table} table @param {string[]} key @param {(value: string) => string} parameter */
-function byKey(table, key, parameter) {
-  return `WHERE ${table.key.map((column, i) => compare(columnOf(table, column), '=', parameter(key[i]))).join(' AND ')}`;
+/** @param {Table} table @param {string[][]} keys @param {(value: string) => string} parameter */
+function byKeys(table, keys, parameter) {
+  const conditions = keys.map((key) => table.key.map((column, i) => compare(columnOf(table, column), '=', parameter(key[i]))).join(' AND '));
+  return `WHERE ${conditions.join(' OR ')}`;
+}
+
+/** @param {Table} table @param {Selection} selection gives their order @param {string[][]} keys */
+export function someRows(table, selection, keys) {
+  return statement((parameter) => `SELECT * FROM ${nameOf(table)} t ${byKeys(table, keys, parameter)}${order(table, selection)}`);
 }
 
 /** @param {Table} table @param {string[]} key */
 export function oneRow(table, key) {
-  return statement((parameter) => `SELECT ${cut(table, EDITED_LENGTH).join(', ')} FROM ${nameOf(table)} t ${byKey(table, key, parameter)} LIMIT 2`);
+  return statement((parameter) => `SELECT ${cut(table, EDITED_LENGTH).join(', ')} FROM ${nameOf(table)} t ${byKeys(table, [key], parameter)} LIMIT 2`);
 }
 
 /**
- * Rolls a change back unless it hits exactly one row. Somebody may have deleted the row, and the key of a table is
+ * Rolls a change back unless it affects that many rows. Somebody may have deleted a row, and the key of a table is
  * not unique among the tables that inherit from it.
  *
+ * @param {number} rows
  * @param {Statement} change
  * @returns {Statement[]}
  */
-function onOneRow({ query, params }) {
-  const check = `DO $$ BEGIN IF pg_catalog.current_setting('console.rows') OPERATOR(pg_catalog.<>) '1' THEN RAISE cardinality_violation
-    USING MESSAGE = 'the change must affect exactly one row', CONSTRAINT = '${ONE_ROW}', DETAIL = pg_catalog.current_setting('console.rows'); END IF; END $$`;
+function onExactly(rows, { query, params }) {
+  const check = `DO $$ BEGIN IF pg_catalog.current_setting('console.rows') OPERATOR(pg_catalog.<>) '${rows}' THEN RAISE cardinality_violation
+    USING MESSAGE = 'the change must affect exactly the chosen rows', CONSTRAINT = '${ONE_ROW}', DETAIL = pg_catalog.current_setting('console.rows'); END IF; END $$`;
   const counted = `SELECT pg_catalog.set_config('console.rows', pg_catalog.count(*)::pg_catalog.text, true) FROM changed`;
-  return [{ query: `WITH changed AS (${query} RETURNING 1) ${counted}`, params }, { query: check }];
+  return [{ query: `WITH changed AS (${query} RETURNING 1) ${counted}`, params }, { query: ownStatement(check) }];
 }
 
 /** @param {Table} table @param {string[]} key @param {Assignment[]} assignments */
 export function updateRow(table, key, assignments) {
-  return onOneRow(
+  return onExactly(
+    1,
     statement((parameter) => {
       const set = assignments.map(({ column, value }) => `${quoted(column)} = ${value === undefined ? 'DEFAULT' : parameter(value)}`);
-      return `UPDATE ${nameOf(table)} t SET ${set.join(', ')} ${byKey(table, key, parameter)}`;
+      return `UPDATE ${nameOf(table)} t SET ${set.join(', ')} ${byKeys(table, [key], parameter)}`;
     }),
   );
 }
 
-/** @param {Table} table @param {string[]} key */
-export function deleteRow(table, key) {
-  return onOneRow(statement((parameter) => `DELETE FROM ${nameOf(table)} t ${byKey(table, key, parameter)}`));
+/** @param {Table} table @param {string[][]} keys */
+export function deleteRows(table, keys) {
+  return onExactly(keys.length, statement((parameter) => `DELETE FROM ${nameOf(table)} t ${byKeys(table, keys, parameter)}`));
 }
 
 /** @param {Table} table @param {Assignment[]} assignments @returns {Statement[]} */

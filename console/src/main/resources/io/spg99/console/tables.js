@@ -6,9 +6,12 @@ import { addressOf, pathOf } from './api.js';
 import { describeTable, listTables, MAX_LISTED } from './catalog.js';
 import { count, size } from './format.js';
 import { invitationView } from './moving-in.js';
+import { keptPages } from './rights.js';
 import { Rows } from './rows.js';
 import { wakeView } from './session.js';
-import { attempt, emptyView, failedView, listView, loadingView, update, valueOf } from './ui.js';
+import { structureView } from './structure.js';
+import { queryFor, selectionIn } from './table-address.js';
+import { attempt, byKey, emptyView, failedView, loadingView, update, valueOf } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Relation} Relation */
@@ -17,11 +20,16 @@ import { t } from './words.js';
 
 const SEARCH_WAIT_MS = 250;
 
+const REMEMBERED_DATABASES = 20;
+
+/** The table and the filters that each database showed last, oldest first. @type {Map<string, URLSearchParams>} */
+const lastQueries = new Map();
+
 export class TablesPage {
   /**
    * @param {string} tenant
    * @param {string} name
-   * @param {URLSearchParams} query can name a schema and a table
+   * @param {URLSearchParams} query can name a table, filters and an order
    */
   constructor(tenant, name, query) {
     this.tenant = tenant;
@@ -35,9 +43,14 @@ export class TablesPage {
     this.searched = '';
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     this.soon = undefined;
-    const table = query.get('table');
+    this.isRemembered = !query.has('table');
+    /** Of the chosen table. */
+    this.query = (this.isRemembered && lastQueries.get(this.path)) || query;
+    const table = this.query.get('table');
+    /** A narrow screen shows the list only on request, once a table is chosen. */
+    this.showsList = false;
     /** @type {Name | undefined} */
-    this.chosen = table ? { schema: query.get('schema') ?? 'public', name: table } : undefined;
+    this.chosen = table ? { schema: this.query.get('schema') ?? 'public', name: table } : undefined;
     /** Of the chosen table, once it is described; null if there is no such table. @type {Rows | null | undefined} */
     this.rows = undefined;
     /** @type {unknown} */
@@ -46,10 +59,10 @@ export class TablesPage {
   }
 
   async open() {
-    if (this.chosen) {
-      this.show(this.chosen);
+    await Promise.all([this.chosen && this.show(this.chosen, this.query), this.load()]);
+    if (this.isRemembered && this.rows === null) {
+      this.chosen = undefined;
     }
-    await this.load();
     // A view is not read unless the user chooses it, because its query can be expensive.
     const first = this.list?.relations.find(({ kind }) => kind === 'r');
     if (!this.chosen && first) {
@@ -63,7 +76,9 @@ export class TablesPage {
   }
 
   search() {
-    /** @type {HTMLElement | null} */ (document.querySelector('.relations input'))?.focus();
+    this.showsList = true;
+    update();
+    requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('.relations input'))?.focus());
   }
 
   async load() {
@@ -78,16 +93,37 @@ export class TablesPage {
     update();
   }
 
-  /** @param {Name} table */
-  async show({ schema, name }) {
+  /** @param {URLSearchParams} query */
+  remember(query) {
+    this.query = query;
+    lastQueries.delete(this.path);
+    lastQueries.set(this.path, query);
+    if (lastQueries.size > REMEMBERED_DATABASES) {
+      const [oldest] = lastQueries.keys();
+      lastQueries.delete(oldest);
+    }
+    keptPages.set('tables', { discard: () => lastQueries.clear() });
+  }
+
+  /** @param {Name} table @param {URLSearchParams} [query] with its filters and its order */
+  async show({ schema, name }, query = queryFor({ schema, name })) {
     const mine = (this.chosen = { schema, name });
+    /** @type {import('./rows.js').Links} */
+    const links = {
+      addressOf: (table, selection) => this.linkTo(table, selection),
+      onSelect: (selection) => {
+        this.remember(queryFor(mine, selection));
+        history.replaceState(null, '', this.linkTo(mine, selection));
+      },
+    };
+    this.remember(query);
     this.rows?.close();
     this.rows = this.tableProblem = undefined;
     update();
     try {
       const table = await describeTable(this.path, schema, name);
       if (this.chosen === mine) {
-        this.rows = table ? new Rows(this.path, table) : null;
+        this.rows = table ? new Rows(this.path, table, selectionIn(query, table), links) : null;
         this.rows?.load(0);
       }
     } catch (error) {
@@ -96,15 +132,19 @@ export class TablesPage {
     update();
   }
 
-  /** @param {Name} table */
-  linkTo({ schema, name }) {
-    return `${this.address}?${new URLSearchParams({ schema, table: name })}`;
+  /** @param {Name} table @param {import('./statements.js').Selection} [selection] */
+  linkTo(table, selection) {
+    return `${this.address}?${queryFor(table, selection)}`;
   }
 
   /** Changes the address without opening the page again, so that the list stays as it is. @param {Name} table */
   choose(table) {
     history.pushState(null, '', this.linkTo(table));
     this.show(table);
+    if (this.showsList) {
+      this.showsList = false;
+      /** @type {HTMLElement | null} */ (document.querySelector('.tables > button'))?.focus();
+    }
   }
 
   /** @param {Table} [table] without one, the file becomes a new table */
@@ -122,8 +162,19 @@ export class TablesPage {
     if (this.problem) {
       return failedView(this.problem, () => this.open());
     }
-    return html`${wakeView(!this.list)}
-    ${this.list ? html`<div class="tables">${this.listView(this.list)}<section class="table">${this.tableView()}</section></div>` : nothing}`;
+    if (!this.list) {
+      return wakeView(true);
+    }
+    const toggle = () => {
+      this.showsList = !this.showsList;
+      update();
+    };
+    const { chosen } = this;
+    return html`<div class="tables">
+        ${chosen ? html`<button class="quiet narrow-only" aria-expanded=${this.showsList} @click=${toggle}>${t('table_chosen', chosen)}</button>` : nothing}
+        ${this.listView(this.list)}<section class="table">${this.tableView()}</section>
+      </div>
+      ${wakeView(false)}`;
   }
 
   /** @param {NonNullable<TablesPage['list']>} list */
@@ -136,12 +187,12 @@ export class TablesPage {
     const used = [...new Set(relations.map(({ schema }) => schema))];
     const isComplete = !this.searched && relations.length < MAX_LISTED;
     const empty = schemas.filter(({ name, mayCreate }) => isComplete && mayCreate && !used.includes(name)).map(({ name }) => name);
-    return html`<aside class="relations" aria-label=${t('tables')}>
+    const schemaView = (/** @type {string} */ schema) =>
+      html`<h2>${schema}</h2><ul>${byKey(relations.filter((one) => one.schema === schema), ({ name }) => name, (one) => this.relationView(one))}</ul>`;
+    return html`<aside class="relations ${this.chosen && !this.showsList ? 'folded' : ''}" aria-label=${t('tables')}>
       <input type="search" placeholder=${t('search_tables')} aria-label=${t('search_tables')} @input=${onSearch} />
       <div>
-        ${[...used, ...empty].map(
-          (schema) => html`<h2>${schema}</h2><ul>${relations.filter((one) => one.schema === schema).map((one) => this.relationView(one))}</ul>`,
-        )}
+        ${byKey([...used, ...empty], (schema) => schema, schemaView)}
         ${this.searched && relations.length === 0 ? html`<p class="hint">${t('no_match')}</p>` : nothing}
         ${relations.length === MAX_LISTED ? html`<p class="hint">${t('tables_cut', { count: count(MAX_LISTED) })}</p>` : nothing}
       </div>
@@ -173,7 +224,7 @@ export class TablesPage {
         : html`${emptyView(t('no_tables'), t('no_tables_hint'))}${invitationView(this.tenant, this.name)}`;
     }
     if (!rows) {
-      return this.tableProblem ? failedView(this.tableProblem, () => this.show(chosen)) : rows === null ? emptyView(t('table_gone', chosen), '') : loadingView();
+      return this.tableProblem ? failedView(this.tableProblem, () => this.show(chosen, this.query)) : rows === null ? emptyView(t('table_gone', chosen), '') : loadingView();
     }
     const { table } = rows;
     const partView = (/** @type {string} */ part) => {
@@ -192,20 +243,4 @@ export class TablesPage {
       </header>
       ${this.part === 'rows' ? keyed(rows, rows.view()) : structureView(table)}`;
   }
-}
-
-/** @param {Table} table */
-function structureView({ columns, key, indexes, constraints, definition }) {
-  const code = (/** @type {string | null} */ text) => (text ? html`<code>${text}</code>` : '');
-  /** @param {string} title @param {string[]} headings @param {unknown[][]} rows */
-  const part = (title, headings, rows) => (rows.length ? html`<h3>${t(title)}</h3>${listView(headings, rows)}` : nothing);
-  const nameView = (/** @type {string} */ name) => html`${name} ${key.includes(name) ? html`<small class="tag">${t('key')}</small>` : nothing}`;
-  return html`${part(
-    'columns',
-    ['name', 'type', 'nullable', 'default'],
-    columns.map((column) => [nameView(column.name), code(column.type), t(column.isNullable ? 'yes' : 'no'), code(column.default)]),
-  )}
-  ${part('indexes', ['name', 'definition', 'bytes'], indexes.map((index) => [index.name, code(index.definition), size(index.bytes)]))}
-  ${part('constraints', ['name', 'definition'], constraints.map((constraint) => [constraint.name, code(constraint.definition)]))}
-  ${definition ? html`<h3>${t('definition')}</h3><div class="code"><pre tabindex="0">${definition}</pre></div>` : nothing}`;
 }

@@ -326,6 +326,9 @@
  * @property {number} estimate of its rows; negative if PostgreSQL has none
  * @property {string | null} definition of a view
  * @property {string[]} key the columns that identify a row; none if there are no such columns
+ * @property {boolean} hasChildren tables that inherit from it, and that its key does not cover
+ * @property {{schema: string, name: string, columns: string[], targets: string[]}[]} references its foreign keys
+ * @property {{name: string, deletes: boolean}[]} dependents the tables whose rows a deletion deletes or changes
  * @property {Column[]} columns
  * @property {{name: string, definition: string, bytes: number}[]} indexes
  * @property {{name: string, definition: string}[]} constraints

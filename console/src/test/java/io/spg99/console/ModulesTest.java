@@ -27,7 +27,8 @@ class ModulesTest {
                 "import.test.js",
                 "kept.test.js",
                 "misfits.test.js",
-                "operations.test.js"
+                "operations.test.js",
+                "values.test.js"
             })
     void passesInNode(String test, @TempDir Path directory) throws Exception {
         assumeTrue(ConsoleSourcesTest.isInstalled("node"), "needs Node to run the Console's JavaScript");

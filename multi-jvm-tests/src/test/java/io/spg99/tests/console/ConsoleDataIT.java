@@ -47,7 +47,11 @@ class ConsoleDataIT {
         dev = DevProcess.start(directory.resolve("data"));
         browser = Browser.start();
         browser.open(dev.get("api_url")
-                + dev.api().post("/v2/keys/current/login-link", "").body().path("path").asText());
+                + dev.api()
+                        .post("/v2/keys/current/login-link", "")
+                        .body()
+                        .path("path")
+                        .asText());
         browser.see("h1", "Databases");
         tabs = new DataTabs(browser, dev.api(), "app");
     }
@@ -77,8 +81,9 @@ class ConsoleDataIT {
 
     @Test
     void givenEqualValuesAndNoKey_whenThePagesAreTurned_thenEachRowIsShownOnce() {
-        tabs.sql("CREATE TABLE sale AS SELECT g AS id, g % 2 AS region, to_json(g % 2) AS doc FROM generate_series(1, 160) g;"
-                + " CREATE VIEW by_region AS SELECT * FROM sale ORDER BY region");
+        tabs.sql(
+                "CREATE TABLE sale AS SELECT g AS id, g % 2 AS region, to_json(g % 2) AS doc FROM generate_series(1, 160) g;"
+                        + " CREATE VIEW by_region AS SELECT * FROM sale ORDER BY region");
         for (String query : List.of("sale&asc=region", "sale&desc=doc", "by_region", "by_region&asc=region")) {
             tabs.open("tables?table=" + query);
             Set<String> seen = new HashSet<>();
@@ -127,7 +132,8 @@ class ConsoleDataIT {
     }
 
     private void cancelWhileItWaits(Statement holder) throws SQLException {
-        String writers = "SELECT count(*) FROM pg_locks WHERE relation = 'held'::regclass AND mode = 'RowExclusiveLock'";
+        String writers =
+                "SELECT count(*) FROM pg_locks WHERE relation = 'held'::regclass AND mode = 'RowExclusiveLock'";
         holder.execute("LOCK held IN SHARE MODE");
         browser.click("dialog button[type=submit]", "");
         awaitValue("1", writers);

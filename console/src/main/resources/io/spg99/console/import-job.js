@@ -4,9 +4,10 @@ import { ApiError, post } from './api.js';
 import { FIRST_YEAR } from './dates.js';
 import { count, size } from './format.js';
 import { findMisfits, kindOfType, Repairs } from './misfits.js';
-import { checkName } from './session.js';
+import { administer, checkName } from './session.js';
 import { findHeader, findSheet, loosely } from './sheet.js';
 import { decode, FileProblem, findEncoding } from './spreadsheet.js';
+import { ownStatement } from './statements.js';
 import { Refusal, why } from './ui.js';
 import { findConventions, prepare, survey } from './upload.js';
 import { t } from './words.js';
@@ -249,7 +250,8 @@ export class ImportJob {
     }
     const { schema, name } = this.table ?? { schema: newSchema, name: this.tableName };
     [name, ...targets.map((target) => target?.name ?? '')].forEach(checkName);
-    const query = new URLSearchParams({ schema, table: name });
+    const label = crypto.getRandomValues(new Uint32Array(3)).join('-');
+    const query = new URLSearchParams({ schema, table: name, label });
     if (!this.table) {
       query.set(
         'create',
@@ -260,9 +262,26 @@ export class ImportJob {
     }
     const { body, lines } = prepared;
     const sent = post(`${this.path}/import?${query}`, body, { 'Content-Type': body.type }, signal);
-    const { rowCount } = await sent.catch((error) => Promise.reject(signal?.aborted ? error : located(error, lines)));
+    const { rowCount } = await sent.catch(async (error) => {
+      if (signal?.aborted) {
+        await cancelCopy(this.path, label);
+        throw error;
+      }
+      throw located(error, lines);
+    });
     return { schema, name, summary: t(leftOut > 0 ? 'csv_imported_without' : 'csv_imported', { count: count(rowCount), leftOut: count(leftOut) }) };
   }
+}
+
+/**
+ * A server that waits with COPY reads no more of the file, and so does not notice that the browser has closed the request.
+ *
+ * @param {string} path of the database
+ * @param {string} label of the import
+ */
+async function cancelCopy(path, label) {
+  const query = ownStatement(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE state = 'active' AND starts_with(query, $1)`);
+  await administer(path, [{ query, params: [`/* import ${label} */`] }]).catch(() => Promise.reject(new Refusal(t('sql_check'))));
 }
 
 /**

@@ -124,7 +124,8 @@ class CsvIT {
                         .body()
                         .path("code")
                         .asText());
-        for (String query : new String[] {"", "?table=t&create=text", "?table=t&create=text,int);--"}) {
+        for (String query :
+                new String[] {"", "?table=t&create=text", "?table=t&create=text,int);--", "?table=t&label=*/"}) {
             assertEquals(
                     "BadRequest",
                     dev.api()

@@ -62,7 +62,7 @@ final class CsvRoutes {
                                 database + "/import",
                                 request -> sql.tenantLogin(request).thenCompose(login -> load(request, login)))
                         .needs(Permission.CAN_CREATE_DB)
-                        .query("schema", "table", "create")
+                        .query("schema", "table", "create", "label")
                         .raw());
     }
 
@@ -170,7 +170,11 @@ final class CsvRoutes {
                     "must have a type for each of the " + columns.size() + " columns; the types are "
                             + String.join(", ", CsvImport.TYPES));
         }
-        return CsvImport.work(name(request, "schema"), table, columns, types);
+        Optional<String> label = request.query("label");
+        if (label.filter(CsvImport.LABEL.asMatchPredicate().negate()).isPresent()) {
+            throw ApiError.parameter("label", "must have 1 to 64 letters, digits, hyphens or underscores");
+        }
+        return CsvImport.work(name(request, "schema"), table, columns, types, label);
     }
 
     private static Optional<String> name(ApiRequest request, String parameter) {

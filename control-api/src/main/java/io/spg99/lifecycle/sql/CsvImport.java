@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
@@ -27,6 +28,8 @@ public final class CsvImport implements Transfer {
     /** The types that the columns of a new table can have. */
     public static final List<String> TYPES =
             List.of("text", "bigint", "numeric", "boolean", "date", "timestamp", "timestamptz", "uuid", "jsonb");
+
+    public static final Pattern LABEL = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
     private static final Failure BROKEN_FILE = Failure.own(
             "22P04",
@@ -51,6 +54,18 @@ public final class CsvImport implements Transfer {
 
     /** @param types one of {@link #TYPES} for each column if the table is to be created, else none */
     public static SqlWork work(Optional<String> schema, String table, List<String> columns, List<String> types) {
+        return work(schema, table, columns, types, Optional.empty());
+    }
+
+    /**
+     * @param label matches {@link #LABEL} and begins the statement as a comment, so that its sender can cancel it. While COPY
+     *     waits, the rest of the file is not read, and so the end of the sender's connection is not noticed.
+     */
+    public static SqlWork work(
+            Optional<String> schema, String table, List<String> columns, List<String> types, Optional<String> label) {
+        if (label.filter(LABEL.asMatchPredicate().negate()).isPresent()) {
+            throw new IllegalArgumentException("a label must match " + LABEL);
+        }
         if (!TYPES.containsAll(types)) {
             throw new IllegalArgumentException("a column type is not one of " + TYPES);
         }
@@ -63,7 +78,9 @@ public final class CsvImport implements Transfer {
                     .collect(Collectors.joining(", ", "CREATE TABLE " + target + " (", ")"))));
         }
         statements.add(SqlWork.statement(
-                "COPY " + target + " (" + String.join(", ", names) + ") FROM STDIN (FORMAT csv, HEADER)", 0));
+                label.map(text -> "/* import " + text + " */ ").orElse("") + "COPY " + target + " ("
+                        + String.join(", ", names) + ") FROM STDIN (FORMAT csv, HEADER)",
+                0));
         SqlWork transaction = SqlWork.transaction("BEGIN", statements, false, false);
         List<List<SqlStatement>> turns = new ArrayList<>(transaction.turns());
         if (types.isEmpty()) {

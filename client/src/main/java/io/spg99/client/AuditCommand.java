@@ -37,7 +37,7 @@ final class AuditCommand {
     }
 
     private static void run(Call call) {
-        int limit = limit(call);
+        int limit = call.limit(MAX_LIMIT).orElse(DEFAULT_LIMIT);
         String path = path(call);
         List<Json> entries = new ArrayList<>();
         String before = "";
@@ -67,14 +67,6 @@ final class AuditCommand {
         } else if (!before.isEmpty()) {
             call.say("There are older entries. To see them, raise --limit or use --until.");
         }
-    }
-
-    private static int limit(Call call) {
-        String text = call.value("--limit").orElse(String.valueOf(DEFAULT_LIMIT));
-        if (!text.matches("[1-9]\\d{0,5}") || Integer.parseInt(text) > MAX_LIMIT) {
-            throw Failure.wrongCall("--limit must be a number from 1 to " + MAX_LIMIT);
-        }
-        return Integer.parseInt(text);
     }
 
     private static String path(Call call) {

@@ -84,7 +84,7 @@ final class AwakeDatabases {
 
     /** The columns of {@code db list} come first, because scripts may cut them out by their position. */
     private static String[] columns(List<Json> rows) {
-        List<String> columns = new ArrayList<>(List.of(DatabaseCommands.COLUMNS));
+        List<String> columns = new ArrayList<>(DatabaseTable.COLUMNS);
         columns.addAll(LOAD_COLUMNS);
         if (rows.stream()
                         .filter(row -> !row.isNull("worker_id"))

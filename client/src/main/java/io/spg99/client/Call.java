@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One invocation of a command: its parsed arguments and options, its server and its output. */
@@ -55,6 +56,9 @@ final class Call {
 
     /** @return the number of following words that the option has consumed */
     private int option(String word, Optional<String> next) {
+        if (word.equals(Command.JSON)) {
+            return option("--output=json", next);
+        }
         int equals = word.indexOf('=');
         boolean attached = !word.startsWith("--") && word.length() > 2;
         String name = attached ? word.substring(0, 2) : equals > 0 ? word.substring(0, equals) : word;
@@ -96,7 +100,11 @@ final class Call {
         // "-wait" was read as the option -w with a value.
         String typed = word.matches("-[a-z-]{3,}") ? word : name;
         List<String> known = command.allOptions().map(Option::name).toList();
-        String advice = Spelling.nearest(typed, known.stream())
+        Stream<String> forms =
+                command.allOptions().flatMap(option -> option.names().stream()).filter(form -> form.startsWith("--"));
+        String advice = Spelling.nearest(typed, forms)
+                .or(() ->
+                        Guesses.options(typed).stream().filter(known::contains).findFirst())
                 .map(meant -> "did you mean " + meant + "?")
                 .orElse("its options are " + String.join(", ", known));
         return Failure.wrongCall("'spg99 %s' has no option %s; %s".formatted(command.name(), typed, advice));
@@ -227,6 +235,16 @@ final class Call {
             throw Failure.wrongCall("name the tenant once: as the argument, or with --tenant");
         }
         return optionalArgument(0).or(() -> value("--tenant"));
+    }
+
+    /** Returns the value of {@code --limit}, if the call has one. */
+    Optional<Integer> limit(int most) {
+        return value("--limit").map(text -> {
+            if (!text.matches("[1-9]\\d{0,8}") || Integer.parseInt(text) > most) {
+                throw Failure.wrongCall("--limit must be a number from 1 to " + most);
+            }
+            return Integer.parseInt(text);
+        });
     }
 
     /** How long {@code --wait} waits. */

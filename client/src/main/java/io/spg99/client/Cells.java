@@ -13,9 +13,12 @@ final class Cells {
 
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
 
+    /** The spaces between two columns. */
+    static final int GAP = 2;
+
     private static final int SOME = 5;
 
-    private static final Set<String> GOOD = Set.of("ready", "yes");
+    private static final Set<String> GOOD = Set.of("ready", "awake", "yes");
     private static final Set<String> BAD = Set.of("error", "FAILED");
     private static final Set<String> MOVING = Set.of("creating", "booting", "stopping", "deleting");
 
@@ -168,7 +171,7 @@ final class Cells {
             int gap = 0;
             for (int i = 0; i < columns; i++) {
                 text.repeat(" ", gap).append(colours ? coloured(line.get(i)) : line.get(i));
-                gap = widths[i] - width(line.get(i)) + 2;
+                gap = widths[i] - width(line.get(i)) + GAP;
             }
             text.append('\n');
         }

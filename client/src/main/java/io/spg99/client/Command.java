@@ -56,9 +56,13 @@ record Command(
 
     static final String PROGRAM = "[-- PROGRAM]";
 
+    /** The short form of {@code --output json}. */
+    static final String JSON = "--json";
+
     /** The options that every command has. */
     static final List<Option> COMMON = List.of(
-            Option.of("-o, --output table|json|yaml", "The output format (default: table)."),
+            Option.of(
+                    "-o, --output table|json|yaml", "The output format (default: table); --json is short for -o json."),
             Option.of("--profile NAME", "The server to use, by the name that 'spg99 login' saved."),
             Option.of("-h, --help", "Show this help."));
 

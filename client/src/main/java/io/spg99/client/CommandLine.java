@@ -19,6 +19,11 @@ record CommandLine(List<Command> commands) {
             words.removeFirst();
             help = true;
         }
+        if (!words.isEmpty() && ServerHelp.has(words.getFirst())) {
+            new CommandLine(ServerHelp.commands()).printServerHelp(words, caller);
+            return;
+        }
+        expandLs(words);
         Optional<Command> found = find(words);
         if (found.isEmpty()) {
             refuseUnknownOptions(before, words.isEmpty());
@@ -42,10 +47,60 @@ record CommandLine(List<Command> commands) {
         command.action().run(call);
     }
 
+    /** The launcher passes a command of the server program to the client only for its help. */
+    private void printServerHelp(List<String> words, Caller caller) throws IOException {
+        Command command = find(words).orElseThrow();
+        List<String> rest = words.subList(command.name().split(" ").length, words.size());
+        if (!rest.isEmpty()
+                && !rest.getFirst().startsWith("-")
+                && !members(command.name()).isEmpty()) {
+            throw unknownVerb(command.name(), rest.getFirst());
+        }
+        command.action().run(new Call(command, rest, caller));
+    }
+
+    /** A group such as {@code nodes} is itself the command that lists. */
+    private void expandLs(List<String> words) {
+        if (words.size() < 2 || !List.of("ls", "list").contains(words.get(1))) {
+            return;
+        }
+        List<String> verbs = verbs(words.getFirst());
+        if (verbs.contains("list")) {
+            words.set(1, "list");
+        } else if (!verbs.isEmpty() && find(words).isPresent()) {
+            words.remove(1);
+        }
+    }
+
+    private List<Command> members(String group) {
+        return commands.stream()
+                .filter(command -> command.name().startsWith(group + " "))
+                .toList();
+    }
+
+    private List<String> verbs(String group) {
+        return members(group).stream()
+                .map(command -> command.name().substring(group.length() + 1))
+                .toList();
+    }
+
+    /** A word such as the one of {@code db psql} can also be a command by itself. */
+    private Failure unknownVerb(String group, String verb) {
+        List<String> verbs = verbs(group);
+        List<String> meant = Guesses.verbs(verb).stream()
+                .filter(verbs::contains)
+                .findFirst()
+                .or(() -> Spelling.nearest(verb, verbs.stream()))
+                .map(near -> List.of(group + " " + near))
+                .orElseGet(() -> find(List.of(verb)).isPresent() ? List.of(verb) : Guesses.commands(verb));
+        return unknownCommand(group + " " + verb, meant, "use one of " + String.join(", ", verbs));
+    }
+
     /** After a mistyped option, its value would be reported as an unknown command. */
     private static void refuseUnknownOptions(List<String> leading, boolean alone) {
         List<String> known = Stream.concat(
-                        Command.COMMON.stream().flatMap(option -> option.names().stream()), Stream.of("--version"))
+                        Command.COMMON.stream().flatMap(option -> option.names().stream()),
+                        Stream.of("--version", Command.JSON))
                 .toList();
         for (String word : leading) {
             String name = word.replaceFirst("=.*", "");
@@ -64,20 +119,13 @@ record CommandLine(List<Command> commands) {
     /** Prints the help of a group such as {@code db}, or fails with the commands that the user may have meant. */
     private void onNoCommand(List<String> words, boolean help, Caller caller) {
         String group = words.getFirst();
-        List<Command> members = commands.stream()
-                .filter(command -> command.name().startsWith(group + " "))
-                .toList();
+        List<Command> members = members(group);
         if (members.isEmpty()) {
             throw unknownCommand(group, similarTo(group), "'spg99 --help' lists the commands");
         }
-        List<String> verbs = members.stream()
-                .map(command -> command.name().substring(group.length() + 1))
-                .toList();
+        List<String> verbs = verbs(group);
         if (words.size() > 1 && !words.get(1).startsWith("-")) {
-            String verb = words.get(1);
-            List<String> meant = Spelling.nearest(verb, verbs.stream()).map(near -> group + " " + near).stream()
-                    .toList();
-            throw unknownCommand(group + " " + verb, meant, "use one of " + String.join(", ", verbs));
+            throw unknownVerb(group, words.get(1));
         }
         if (!help) {
             throw Failure.wrongCall("'spg99 %s' needs a command: %s".formatted(group, String.join(", ", verbs)));
@@ -88,14 +136,19 @@ record CommandLine(List<Command> commands) {
 
     /** Returns the commands whose second word this is, such as {@code db show}, or else the nearest first word. */
     private List<String> similarTo(String word) {
+        if (!Guesses.commands(word).isEmpty()) {
+            return Guesses.commands(word);
+        }
         List<String> names = Stream.concat(
                         commands.stream()
                                 .filter(command -> !command.description().isEmpty())
                                 .map(Command::name),
                         Stream.concat(Help.PLATFORM.stream().map(List::getFirst), Stream.of("help", "--version")))
                 .toList();
-        List<String> withoutGroup =
-                names.stream().filter(name -> name.endsWith(" " + word)).toList();
+        List<String> withoutGroup = names.stream()
+                .filter(name -> name.endsWith(" " + word)
+                        || Guesses.verbs(word).stream().anyMatch(verb -> name.equals("db " + verb)))
+                .toList();
         return withoutGroup.isEmpty()
                 ? Spelling.nearest(word, names.stream().map(name -> name.replaceFirst(" .*", ""))).stream()
                         .toList()
@@ -110,7 +163,7 @@ record CommandLine(List<Command> commands) {
     }
 
     /** The common options may also stand before the command's name. */
-    private static List<String> takeCommonOptions(List<String> words) {
+    static List<String> takeCommonOptions(List<String> words) {
         List<String> options = new ArrayList<>();
         while (!words.isEmpty() && words.getFirst().startsWith("-")) {
             String word = words.removeFirst();

@@ -1,6 +1,10 @@
 package io.spg99.client;
 
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -11,6 +15,8 @@ import java.util.stream.Stream;
 final class Completion {
 
     private static final String ASK = "complete-words";
+
+    private static final List<String> NODE_ROLES = List.of("control", "gateway", "compute", "safekeeper", "pageserver");
 
     private Completion() {}
 
@@ -82,33 +88,72 @@ final class Completion {
         });
     }
 
-    private static Stream<String> candidates(List<String> before, String last, Call call) {
-        List<Command> commands = Main.commands();
+    private static Stream<String> candidates(List<String> typed, String last, Call call) {
+        List<String> before = new ArrayList<>(typed);
+        List<String> leading = CommandLine.takeCommonOptions(before);
+        if (!before.isEmpty() && before.getFirst().equals("help")) {
+            before.removeFirst();
+        }
+        boolean isServers = !before.isEmpty() && ServerHelp.has(before.getFirst());
+        List<Command> commands = isServers ? ServerHelp.commands() : Main.commands();
         Optional<Command> found = new CommandLine(commands).find(before);
-        if (found.isEmpty()) {
+        if (found.isEmpty() && !before.isEmpty()) {
             return names(commands, before);
         }
-        Command command = found.get();
-        Optional<Command.Option> open = before.isEmpty() ? Optional.empty() : command.find(before.getLast());
-        if (open.isPresent() && !open.get().value().isEmpty()) {
-            return open.get().name().equals("--profile")
-                    ? Profiles.of(call.caller()).names().stream()
-                    : values(open.get().value(), open.get().choices(), last, call);
+        // Without a command, there are only the common options.
+        Command command = found.orElseGet(() -> Command.of("", "", "", none -> {}));
+        Deque<String> words = new ArrayDeque<>(leading);
+        words.addAll(before.subList(found.isEmpty() ? 0 : command.name().split(" ").length, before.size()));
+        List<String> arguments = new ArrayList<>();
+        List<String> server = List.of();
+        while (!words.isEmpty()) {
+            String word = words.removeFirst();
+            Optional<Command.Option> option =
+                    command.find(word).filter(known -> !known.value().isEmpty());
+            if (word.equals("--") || (command.passesOn() && !arguments.isEmpty())) {
+                return Stream.empty();
+            } else if (option.isPresent() && words.isEmpty()) {
+                return optionValues(option.get(), arguments, last, new Call(command, server, call.caller()));
+            } else if (option.isPresent()) {
+                String value = words.removeFirst();
+                server = word.equals("--profile") ? List.of(word, value) : server;
+            } else if (!word.startsWith("-")) {
+                arguments.add(word);
+            }
         }
         if (last.startsWith("-")) {
-            return command.allOptions().flatMap(option -> option.names().stream());
+            return (isServers ? command.options().stream() : command.allOptions())
+                    .flatMap(option -> option.names().stream());
         }
-        int position = (int) before.stream()
-                .skip(command.name().split(" ").length)
-                .filter(word -> !word.startsWith("-"))
-                .count();
-        List<String> arguments = command.argumentNames();
-        if (position >= arguments.size()) {
-            // A command such as 'nodes' is also a group.
-            return names(commands, before);
+        // A command such as 'nodes' is also a group.
+        Stream<String> verbs = names(commands, before);
+        if (arguments.size() >= command.argumentNames().size()) {
+            return verbs;
         }
-        String argument = arguments.get(position).replaceAll("[\\[\\]]", "");
-        return values(argument, argument.indexOf('|') < 0 ? List.of() : List.of(argument.split("\\|")), last, call);
+        String argument = command.argumentNames().get(arguments.size()).replaceAll("[\\[\\]]", "");
+        return Stream.concat(verbs, values(argument, last, new Call(command, server, call.caller())));
+    }
+
+    private static Stream<String> optionValues(Command.Option option, List<String> arguments, String last, Call call) {
+        // A list continues after its last comma.
+        String listed = last.substring(0, last.lastIndexOf(',') + 1);
+        return switch (option.name() + " " + option.value()) {
+            case "--profile NAME" -> Profiles.of(call.caller()).names().stream();
+            case "--state STATE" -> DatabaseCommands.stateWords();
+            case "--can WORDS" ->
+                Stream.of((KeyCommands.PERMISSIONS + ", all").split(", ")).map(listed::concat);
+            case "--roles WORDS" -> NODE_ROLES.stream().map(listed::concat);
+            case "--sort FIGURE" ->
+                Stream.of(AwakeDatabases.Order.values())
+                        .map(order -> order.name().toLowerCase(Locale.ROOT));
+            case "--verify HOW" -> Stream.of("checksums", "counts");
+            case "--against DB" ->
+                arguments.stream()
+                        .limit(1)
+                        .flatMap(name -> databases(DatabaseName.parse(name).tenant(), call))
+                        .map(database -> database.text("name"));
+            default -> values(option.value(), last, call);
+        };
     }
 
     /** The next word of those commands that begin so. */
@@ -124,21 +169,25 @@ final class Completion {
                         .map(name -> name.get(before.size())));
     }
 
-    private static Stream<String> values(String kind, List<String> choices, String last, Call call) {
+    private static Stream<String> values(String kind, String last, Call call) {
         return switch (kind) {
             case "TENANT" -> tenants(call);
             case "TENANT/DB", "TENANT[/DB]", "PATTERN" -> {
                 int slash = last.indexOf('/');
                 yield slash < 0
                         ? tenants(call).map(tenant -> tenant + "/")
-                        : call.api().all(Api.path("v2", "tenants", last.substring(0, slash), "dbs")).stream()
+                        : databases(last.substring(0, slash), call)
                                 .map(database -> database.at("tenant/name").text());
             }
             case "NODE" -> NodeCommands.nodes(call).stream().map(node -> node.text("name"));
             case "GROUP" -> GroupCommands.groups(call).stream().map(group -> group.text("group"));
             case Size.PLACEHOLDER -> Stream.of(Size.values()).map(Size::name);
-            default -> choices.stream();
+            default -> kind.contains("|") ? Stream.of(kind.split("\\|")) : Stream.empty();
         };
+    }
+
+    private static Stream<Json> databases(String tenant, Call call) {
+        return call.api().all(Api.path("v2", "tenants", tenant, "dbs")).stream();
     }
 
     private static Stream<String> tenants(Call call) {

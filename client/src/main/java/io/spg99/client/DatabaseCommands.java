@@ -1,37 +1,15 @@
 package io.spg99.client;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** {@code spg99 db …}. */
 final class DatabaseCommands {
-
-    static final String[] COLUMNS = {
-        "DATABASE=tenant/name",
-        "STATE=state",
-        "SIZE=size",
-        "PROFILE=current_profile",
-        "CONNECTIONS=active_connections",
-        "STORAGE=storage_bytes",
-        "LAST USED=last_used_at"
-    };
-
-    private static final List<String> OPTIONAL_COLUMNS = List.of(
-            "HISTORY=history_bytes",
-            "RETENTION=" + HistoryRetention.FIELD,
-            "ARCHIVE LAG (S)=archive_lag_seconds",
-            "PARENT=parent",
-            "EXPIRES=expires_at",
-            "IMPORT=import_status",
-            "POSTGRES=" + PostgresOptions.VERSION);
-
-    /** The words of the Console and the manual for two states. */
-    private static final Map<String, String> STATE_NAMES = Map.of("asleep", "stopped", "awake", "ready");
 
     private static final List<String> STATES =
             List.of("creating", "stopped", "booting", "ready", "stopping", "error", "deleting");
@@ -44,6 +22,8 @@ final class DatabaseCommands {
         return List.of(
                 Command.of("db list", "[TENANT]", "List all databases, or those of one tenant.", DatabaseCommands::list)
                         .option("--state STATE", "List only databases in this state, such as asleep, awake or error.")
+                        .option("--tenant TENANT", "Only the databases of this tenant, like the argument.")
+                        .option("--wide", "Print all columns on a terminal too, as a pipe gets them.")
                         .option("--deleted", "List the deleted databases that can be undeleted.")
                         .option("--watch", WATCH)
                         .examples("", "acme --state ready", "--deleted"),
@@ -54,6 +34,9 @@ final class DatabaseCommands {
                                         "Create a database. It starts at the first connection.",
                                         DatabaseCommands::create),
                                 "the platform's")))
+                        .option(
+                                "--if-not-exists",
+                                "If the database exists, keep its data and apply the given settings.")
                         .option("--group GROUP", "Its Safekeeper group (default: the one with most room).")
                         .examples("acme/shop", "acme/shop --size L2 --idle-timeout 10m", "acme/shop --postgres 18"),
                 Command.of("db show", "TENANT/DB", "Show the state and settings of a database.", DatabaseCommands::show)
@@ -72,7 +55,7 @@ final class DatabaseCommands {
                         .option("-y, --yes", "Do not ask before a change discards history or replication slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
-                                "acme/shop --autoscale on --max-profile L3",
+                                "acme/shop --autoscale on --max-size L3",
                                 "acme/shop --history-retention 7d",
                                 "acme/shop --idle-timeout default"),
                 Watch.optional(Command.of(
@@ -172,10 +155,10 @@ final class DatabaseCommands {
         }
         Optional<String> state = call.value("--state").map(DatabaseCommands::state);
         if (call.has("--watch")) {
-            Watch.untilInterrupted(call, output -> print(output, databases(call, state)));
+            Watch.untilInterrupted(call, output -> print(call, output, databases(call, state)));
         }
         List<Json> found = databases(call, state);
-        print(call.output(), found);
+        print(call, call.output(), found);
         if (found.isEmpty()) {
             String filter = state.map(word -> " has the state " + word).orElse("");
             call.say("No database on %s%s. 'spg99 db create TENANT/DB' creates one."
@@ -183,10 +166,18 @@ final class DatabaseCommands {
         }
     }
 
+    /** Returns the words that {@code --state} takes. */
+    static Stream<String> stateWords() {
+        return Stream.concat(STATES.stream(), DatabaseTable.STATE_WORDS.values().stream());
+    }
+
     /** Returns the API's word for a state. An empty list for a mistyped one would look like an answer. */
     private static String state(String typed) {
         String word = typed.strip().toLowerCase(Locale.ROOT);
-        String state = STATE_NAMES.getOrDefault(word, word);
+        String state = STATES.stream()
+                .filter(known -> word.equals(DatabaseTable.STATE_WORDS.get(known)))
+                .findFirst()
+                .orElse(word);
         if (!STATES.contains(state)) {
             throw Failure.wrongCall("--state %s: must be one of asleep, awake, %s; --deleted lists deleted databases"
                     .formatted(typed, String.join(", ", STATES)));
@@ -194,20 +185,20 @@ final class DatabaseCommands {
         return state;
     }
 
-    /** Leaves out the optional columns in which no database has a value. */
-    private static void print(Output output, List<Json> databases) {
-        if (output.isTable()) {
-            databases.forEach(database -> database.with("import_status", Cells.importStatus(database.get("import"))));
+    private static void print(Call call, Output output, List<Json> databases) {
+        if (isShort(call)) {
+            DatabaseTable.printShort(output, databases, Instant.now());
+        } else {
+            DatabaseTable.printWide(output, databases);
         }
-        Stream<String> used = OPTIONAL_COLUMNS.stream()
-                .filter(column -> databases.stream()
-                        .anyMatch(database -> !database.get(column.substring(column.indexOf('=') + 1))
-                                .isNull()));
-        output.list(databases, Stream.concat(Stream.of(COLUMNS), used).toArray(String[]::new));
+    }
+
+    static boolean isShort(Call call) {
+        return call.output().isTable() && call.caller().terminal().isPresent() && !call.has("--wide");
     }
 
     static List<Json> databases(Call call, Optional<String> state) {
-        List<String> tenants = call.optionalArgument(0)
+        List<String> tenants = call.argumentOrTenant()
                 .map(List::of)
                 .orElseGet(() -> call.api().all("/v2/tenants").stream()
                         .map(tenant -> tenant.text("name"))
@@ -236,11 +227,20 @@ final class DatabaseCommands {
 
     private static void create(Call call) {
         DatabaseName name = call.database();
-        Json body = SettingOptions.read(call).with("name", name.database());
+        Json body = SettingOptions.read(call);
         PostgresOptions.addTo(body, call, "--postgres");
         call.value("--group").ifPresent(group -> body.with(GroupCommands.FIELD, group));
-        Json made = call.api().post(name.listPath(), body);
-        call.say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));
+        Optional<Json> existing = Optional.empty();
+        Json made;
+        if (call.has("--if-not-exists")) {
+            existing = RepeatedBranch.existing(call, name);
+            existing.ifPresent(found -> PostgresOptions.requireSame(found, body));
+            made = call.api().call("PUT", name.path(), body);
+        } else {
+            made = call.api().post(name.listPath(), body.with("name", name.database()));
+        }
+        call.say((existing.isPresent() ? "%s already exists, and keeps its data." : "Created %s.").formatted(name)
+                + " 'spg99 psql %s' connects to it.".formatted(name));
         sayLimits(call, call.database(), made);
         finish(call, made, database -> !database.text("state").equals("creating"));
     }
@@ -266,6 +266,8 @@ final class DatabaseCommands {
             throw Failure.wrongCall("--max-pause and --check need --postgres-build");
         }
         if (settings.fields().isEmpty()) {
+            // A size that was given as --profile gets its own message.
+            call.value("--profile").ifPresent(Profiles.of(call.caller())::get);
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())
                     + ", --postgres-build");
         }
@@ -291,7 +293,7 @@ final class DatabaseCommands {
         if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {
             sayLimits(call, call.database(), changed);
         }
-        finish(call, changed, database -> hasProfile(database, database.text("target_profile")));
+        finish(call, changed, database -> DatabaseWaits.hasSize(database, database.text("target_profile")));
     }
 
     /** The limits decide what a database may cost, and the user may not have named them. */
@@ -304,12 +306,7 @@ final class DatabaseCommands {
         String range = min.equals(max)
                 ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(name, min)
                 : "Autoscaling keeps %s between %s and %s.".formatted(name, min, max);
-        call.say(range + " --min-profile and --max-profile change that.");
-    }
-
-    private static boolean hasProfile(Json database, String profile) {
-        return database.text("current_profile").equals(profile)
-                && List.of("STEADY", "COOLDOWN").contains(database.text("scale_state"));
+        call.say(range + " --min-size and --max-size change that.");
     }
 
     private static void start(Call call) {
@@ -322,20 +319,12 @@ final class DatabaseCommands {
     }
 
     private static void awaitWriter(Call call, Json accepted) {
-        finish(call, accepted, database -> {
-            // A start that a full cluster refuses leaves the database asleep, and not in the state 'error'.
-            if (is("booting").test(accepted)
-                    && is("stopped").test(database)
-                    && !database.isNull("last_error")
-                    && !database.isTrue("restoring")) {
-                throw Failure.failed("%s did not start: %s".formatted(call.database(), database.text("last_error")));
-            }
-            return is("ready").test(database);
-        });
+        finish(call, accepted, DatabaseWaits.start(call, accepted));
     }
 
     private static void stop(Call call) {
-        act(call, "stop", is("stopped"));
+        Json accepted = call.api().post(call.database().path() + "/stop", Json.NULL);
+        finish(call, accepted, DatabaseWaits.stop(call, accepted));
     }
 
     private static void scale(Call call) {
@@ -343,18 +332,7 @@ final class DatabaseCommands {
         Json accepted =
                 call.api().post(call.database().path() + "/scale", Json.object().with("profile", profile));
         sayLimits(call, call.database(), accepted);
-        finish(call, accepted, database -> hasProfile(database, profile));
-    }
-
-    private static Predicate<Json> is(String state) {
-        return database -> database.isNull("import")
-                ? database.text("state").equals(state)
-                // The state stays creating during an import.
-                : database.number("current_scale") == (state.equals("ready") ? 1 : 0);
-    }
-
-    private static void act(Call call, String action, Predicate<Json> done) {
-        finish(call, call.api().post(call.database().path() + "/" + action, Json.NULL), done);
+        finish(call, accepted, DatabaseWaits.size(call, accepted, profile));
     }
 
     private static void finish(Call call, Json accepted, Predicate<Json> done) {

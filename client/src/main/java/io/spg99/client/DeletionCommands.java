@@ -37,17 +37,22 @@ final class DeletionCommands {
         if (call.has("--state") || call.has("--watch")) {
             throw Failure.wrongCall("--deleted works with neither --state nor --watch");
         }
-        String path = call.optionalArgument(0)
+        String path = call.argumentOrTenant()
                 .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
                 .orElse("/v2/dbs");
         List<Json> found = call.api().all(Api.query(path, "deleted", "true"));
-        call.printList(
-                found,
+        List<String> columns = List.of(
                 "DATABASE=tenant/name",
                 "DELETED=deleted_at",
                 "KEPT UNTIL=" + KeptDatabases.PURGE_AT,
                 "STORAGE=storage_bytes",
                 "ID=id");
+        if (DatabaseCommands.isShort(call)) {
+            // Only the ID tells two deleted databases of one name apart.
+            call.output().listNarrow(found, List.of(columns.get(0), columns.get(4), columns.get(1), columns.get(2)));
+        } else {
+            call.printList(found, columns.toArray(String[]::new));
+        }
         if (found.isEmpty()) {
             call.say("No deleted database is kept on %s.".formatted(call.serverUrl()));
         }
@@ -98,7 +103,7 @@ final class DeletionCommands {
                 ? call.api().deleteIfExists(path).orElse(database)
                 : call.api().call("DELETE", path, Json.NULL);
         if (Watch.wanted(call)) {
-            Watch.gone(call, database);
+            Watch.gone(call, database, deleted);
         }
         call.output()
                 .text(

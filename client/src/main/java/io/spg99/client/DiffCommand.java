@@ -32,11 +32,7 @@ final class DiffCommand {
                         moment(call, "--at"),
                         "against_at",
                         moment(call, "--against-at")));
-        try {
-            print(call, answer);
-        } catch (Output.ReaderGone e) {
-            // The exit code holds also if the reader has taken only the first lines.
-        }
+        print(call, answer);
         if (answer.isTrue("truncated")) {
             call.say("The diff is too long, so only its beginning is shown.");
         }

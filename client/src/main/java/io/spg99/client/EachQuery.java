@@ -2,12 +2,15 @@ package io.spg99.client;
 
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
+import io.spg99.client.each.QueryRows;
 import io.spg99.client.each.ReadOnlyQuery;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.settings.Plural;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -76,23 +79,42 @@ final class EachQuery {
         }
     }
 
-    /** A short result is read before the wait, so that its session holds no locks meanwhile. */
+    /** A result that has to wait is read to its end first, so that its session holds no locks meanwhile. */
     private EachResult query(Selected database, DatabaseName name) {
         try (ReadOnlyQuery query = ReadOnlyQuery.run(endpoint(access.dsn(name)), call.required("--sql"))) {
-            List<List<Optional<String>>> batch = query.next();
+            if (!hasTurn(database)) {
+                query.spool(spoolDirectory(), call.output()::requireOpen);
+            }
             awaitTurn(database);
-            do {
-                // The line of progress must not get between the rows.
-                synchronized (progress) {
-                    ImportCommand.clearStatus(call.caller());
-                    rows.print(database.name(), query.columns(), batch);
-                }
-                batch = query.next();
-            } while (!batch.isEmpty());
+            print(database.name(), query.rows());
             return EachResult.of(database, Status.SUCCEEDED);
         } catch (TransferFailure e) {
             return EachResult.failed(database, String.valueOf(e.getMessage()));
         }
+    }
+
+    private void print(DatabaseName name, QueryRows result) {
+        do {
+            List<List<Optional<String>>> batch = result.nextBatch();
+            // The line of progress must not get between the rows.
+            synchronized (progress) {
+                ImportCommand.clearStatus(call.caller());
+                rows.print(name, result.columns(), batch);
+                if (result.isAtWideRow()) {
+                    rows.printWide(name, result);
+                }
+            }
+            call.output().requireOpen();
+        } while (!result.hasEnded());
+    }
+
+    /** Many systems keep {@code /tmp} in memory. */
+    private Path spoolDirectory() {
+        Path onDisk = Path.of("/var/tmp");
+        return call.caller()
+                .variable("TMPDIR")
+                .map(call.caller().directory()::resolve)
+                .orElseGet(() -> Files.isWritable(onDisk) ? onDisk : Path.of(System.getProperty("java.io.tmpdir")));
     }
 
     private Endpoint endpoint(Dsn dsn) {
@@ -101,10 +123,14 @@ final class EachQuery {
                 .orElseGet(dsn::endpoint);
     }
 
+    private synchronized boolean hasTurn(Selected database) {
+        return databases.get(turn).equals(database);
+    }
+
     /** The wait ends, because the stage begins the databases in this order, and each one passes its turn on. */
     private synchronized void awaitTurn(Selected database) {
         try {
-            while (!databases.get(turn).equals(database)) {
+            while (!hasTurn(database)) {
                 wait();
             }
         } catch (InterruptedException e) {

@@ -87,11 +87,7 @@ final class EachReport {
             EachResult rehearsal = rehearsals.get(result.database().id());
             rows.add(rehearsal == null ? result.json() : result.json().with("rehearsal", rehearsal.json()));
         }
-        try {
-            call.printList(rows);
-        } catch (Output.ReaderGone e) {
-            // The exit code must still tell the outcome.
-        }
+        call.printList(rows);
     }
 
     /** It ignores a reader that has gone, such as {@code head}, because that is no reason to stop a migration. */

@@ -1,13 +1,18 @@
 package io.spg99.client;
 
+import io.spg99.client.each.QueryRows;
 import io.spg99.client.each.ReadOnlyQuery.Column;
 import io.spg99.client.each.ReadOnlyQuery.Kind;
 import io.spg99.settings.CsvField;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,6 +24,9 @@ final class EachRows {
 
     /** A table waits for this many rows to choose its widths. A later row that is wider moves the columns. */
     private static final int FIRST_ROWS = 50;
+
+    /** Later rows are not padded beyond this for the sake of one long value. */
+    private static final int MOST_WIDTH = 200;
 
     private final Output output;
     private final int nameWidth;
@@ -52,7 +60,9 @@ final class EachRows {
                                 row.stream()
                                         .map(value -> value.map(Cells::plain).orElse("-")))
                         .toList()));
-                if (widths.length > 0 || waiting.size() > FIRST_ROWS) {
+                boolean hasLongValue =
+                        waiting.stream().flatMap(List::stream).anyMatch(cell -> cell.length() > MOST_WIDTH);
+                if (widths.length > 0 || waiting.size() > FIRST_ROWS || hasLongValue) {
                     flush();
                 }
             }
@@ -64,11 +74,99 @@ final class EachRows {
                             .collect(Collectors.joining(",", "", "\r\n")));
                 }
                 rows.forEach(row -> text.append(csv(database, columns, row)));
-                output.raw(
-                        output.caller().terminal().isPresent() ? Cells.plainLines(text.toString()) : text.toString());
+                printCsv(text.toString());
             }
             default -> rows.forEach(row -> output.next("", json(database, names, columns, row)));
         }
+    }
+
+    private void printCsv(String text) {
+        output.raw(output.caller().terminal().isPresent() ? Cells.plainLines(text) : text);
+    }
+
+    /** Prints the next row in parts. The row is closed also if its end does not arrive, so that later rows stay apart. */
+    void printWide(DatabaseName database, QueryRows result) {
+        List<Column> columns = result.columns();
+        switch (output.format()) {
+            case "table" -> {
+                flush();
+                output.raw(database + " ".repeat(nameWidth - database.toString().length()));
+                printValues(result, "\n", (i, value) -> {
+                    output.raw(value.isEmpty() ? "  -" : "  ");
+                    value.ifPresent(parts -> parts.forEachRemaining(part -> output.raw(Cells.plain(part))));
+                });
+            }
+            case "csv" -> {
+                printCsv(CsvField.of(database.toString(), false));
+                printValues(result, output.caller().terminal().isPresent() ? "\n" : "\r\n", (i, value) -> {
+                    printCsv(",");
+                    value.ifPresent(parts -> printCsvParts(columns.get(i).kind(), parts));
+                });
+            }
+            default -> {
+                // YAML includes JSON.
+                List<String> names = names(columns);
+                output.raw((output.format().equals("yaml") ? "---\n" : "") + "{" + quoted(DATABASE) + ":"
+                        + quoted(database.toString()));
+                printValues(result, "}\n", (i, value) -> {
+                    output.raw("," + quoted(names.get(i + 1)) + (value.isEmpty() ? ":null" : ":"));
+                    value.ifPresent(parts -> printJsonParts(columns.get(i).kind(), parts));
+                });
+            }
+        }
+    }
+
+    private void printValues(QueryRows result, String end, BiConsumer<Integer, Optional<Iterator<String>>> print) {
+        try {
+            result.readWideRow(print);
+        } finally {
+            output.raw(end);
+        }
+    }
+
+    private void printCsvParts(Kind kind, Iterator<String> parts) {
+        String first = parts.next();
+        if (!parts.hasNext()) {
+            printCsv(CsvField.of(first, kind == Kind.NUMBER));
+            return;
+        }
+        // The two added characters stand for the later parts, which could begin a formula and need quotes.
+        String field = CsvField.of(first + "=,", false);
+        printCsv(kind == Kind.NUMBER ? '"' + first : field.substring(0, field.length() - "=,\"".length()));
+        try {
+            parts.forEachRemaining(part -> printCsv(part.replace("\"", "\"\"")));
+        } finally {
+            printCsv("\"");
+        }
+    }
+
+    private void printJsonParts(Kind kind, Iterator<String> parts) {
+        String first = parts.next();
+        if (!parts.hasNext()) {
+            output.raw(json(kind, first).line());
+            return;
+        }
+        // PostgreSQL has checked a JSON value, so its line ends and tabs are outside of its strings.
+        Consumer<String> print = kind == Kind.TEXT
+                ? part -> output.raw(unquoted(part))
+                : part -> output.raw(Json.printable(part.replaceAll("[\\n\\r\\t]", " ")));
+        String quote = kind == Kind.TEXT ? "\"" : "";
+        output.raw(quote);
+        try {
+            print.accept(first);
+            parts.forEachRemaining(print);
+        } finally {
+            output.raw(quote);
+        }
+    }
+
+    private static String quoted(String text) {
+        return Json.of(text).line();
+    }
+
+    private static String unquoted(String text) {
+        String quoted = quoted(text);
+        return quoted.substring(1, quoted.length() - 1);
     }
 
     /** A name that is taken gets a number, because JSON would lose one of the two columns. */
@@ -139,5 +237,6 @@ final class EachRows {
         }
         output.raw(Cells.align(waiting, widths, false));
         waiting.clear();
+        Arrays.setAll(widths, i -> Math.min(widths[i], MOST_WIDTH));
     }
 }

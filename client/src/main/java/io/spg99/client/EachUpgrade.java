@@ -117,12 +117,16 @@ final class EachUpgrade implements EachTask {
             Stream<String> indexes = Stream.of(upgrade.text("affected_indexes"))
                     .filter(names -> !names.isEmpty())
                     .map(names -> "Some indexes were not rebuilt: %s. %s".formatted(names, upgrade.text("advice")));
-            Stream<String> notes = Stream.of(messages(accepted, "losses"), messages(operation, "losses"), indexes)
+            String point = upgrade.text("restore_point");
+            Stream<String> notes = Stream.of(
+                            messages(accepted, "losses"),
+                            messages(operation, "losses"),
+                            indexes,
+                            Stream.of(pointNote(point)))
                     .flatMap(all -> all);
             return withNotes(begun, notes)
-                    .with(
-                            "restore",
-                            EachReport.command(call, "db restore %s --at " + upgrade.text("restore_point"), name))
+                    .with("restore_point", point)
+                    .with("restore", EachReport.command(call, "db restore %s --at " + point, name))
                     .ended(Status.SUCCEEDED, "");
         } catch (Failure e) {
             if (!isAccepted && e.exitCode() == Failure.NOT_ALLOWED) {
@@ -131,6 +135,17 @@ final class EachUpgrade implements EachTask {
             boolean mayRun = e.isTemporary() || e.exitCode() != Failure.FAILED;
             return begun.ended(mayRun ? Status.UNKNOWN : Status.FAILED, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** It names no database, so that the summary has it once for all. */
+    private String pointNote(String point) {
+        DatabaseName any = new DatabaseName("TENANT", "DB");
+        return ("The restore point %s never expires, and keeps rows that are deleted later. '%s' goes back to the former"
+                        + " version, and '%s' frees the storage.")
+                .formatted(
+                        point,
+                        EachReport.command(call, "db restore %s --at " + point, any),
+                        EachReport.command(call, "point delete %s " + point, any));
     }
 
     private static Stream<String> messages(Json answer, String field) {

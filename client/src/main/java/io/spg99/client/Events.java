@@ -1,6 +1,8 @@
 package io.spg99.client;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,6 +21,9 @@ final class Events {
 
     private static final Duration RETRY = Duration.ofSeconds(1);
 
+    /** The newest lines are held in memory until the last one has arrived. */
+    private static final int MAX_LIMIT = 100_000;
+
     private Events() {}
 
     static Command command() {
@@ -29,6 +34,8 @@ final class Events {
                         Events::run)
                 .option("-f, --follow", "Keep printing new events, until Ctrl-C.")
                 .option("--since TIME", "The start: a date, a time, or how long ago (default: 1h; with --follow: now).")
+                .option("--tenant TENANT", "Only the events of this tenant. The argument may also be a tenant.")
+                .option("--limit N", "Show only the newest N events. It does not work with --follow.")
                 .examples("--since 10m", "acme/shop --follow");
     }
 
@@ -38,24 +45,40 @@ final class Events {
                 .or(() -> following ? Optional.empty() : Optional.of(DEFAULT_SINCE))
                 .map(text -> Times.past("--since", text))
                 .orElse("");
-        Optional<String> wanted = call.optionalArgument(0);
+        Optional<String> wanted = call.argumentOrTenant();
+        Optional<Integer> limit = limit(call);
         Optional<String> path = wanted.map(DatabaseName::pathOfEither);
         if (following && path.isPresent() && call.api().find(path.get()).isEmpty()) {
             call.say("There is no %s yet. Its events are shown when it is created.".formatted(wanted.get()));
         }
         Output output = call.output();
         AtomicBoolean printed = new AtomicBoolean();
+        Deque<Json> newest = new ArrayDeque<>();
         // The server sends all events, because its silence while it skips some would count as their end.
         follow(call.api(), Api.query("/v2/events", "since", since), following ? Duration.ZERO : SILENCE, event -> {
             if (wanted.map(name -> isAbout(event, name)).orElse(true)) {
                 printed.set(true);
-                print(output, event);
+                newest.addLast(event);
+                if (limit.isEmpty()) {
+                    print(output, newest.removeFirst());
+                } else if (newest.size() > limit.get()) {
+                    newest.removeFirst();
+                }
             }
         });
+        newest.forEach(event -> print(output, event));
         if (!printed.get()) {
             // A mistyped name then gets its error. A deleted database still has its events.
             path.ifPresent(call.api()::get);
         }
+    }
+
+    /** Returns the value of {@code --limit} for a command that can also follow a stream. */
+    static Optional<Integer> limit(Call call) {
+        if (call.has("--limit") && call.has("--follow")) {
+            throw Failure.wrongCall("--limit does not work with --follow: --since chooses where that begins");
+        }
+        return call.limit(MAX_LIMIT);
     }
 
     private static boolean isAbout(Json event, String name) {

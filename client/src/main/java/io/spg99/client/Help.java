@@ -1,6 +1,9 @@
 package io.spg99.client;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** The pages that {@code --help} prints. */
 final class Help {
@@ -21,16 +24,56 @@ final class Help {
     private static final List<String> FIRST_STEPS =
             List.of("spg99 db create demo/shop", "spg99 psql demo/shop", "spg99 dsn demo/shop");
 
+    /** @param names with commas; a first word stands for its commands that no earlier section has */
+    private record Section(String title, String names) {
+
+        List<List<String>> take(Map<String, List<String>> rows) {
+            return Stream.of(names.split(", "))
+                    .flatMap(name -> rows.keySet().stream().filter(key -> (key + " ").startsWith(name + " ")))
+                    .toList()
+                    .stream()
+                    .map(rows::remove)
+                    .toList();
+        }
+    }
+
+    private static final List<Section> SECTIONS = List.of(
+            new Section(
+                    "Daily work",
+                    "dev, db list, db create, db show, db set, db branch, db delete, psql, dsn, console, status"),
+            new Section("Start, stop and resize", "db start, db stop, db restart, db scale"),
+            new Section(
+                    "History and branches",
+                    "db history, db restore, db reset, db diff, db undelete, db rotate, db require-script, point"),
+            new Section(
+                    "Import, export and migrate", "db import, db cutover, db export, pg_dump, db upgrade, each, apply"),
+            new Section("Watch", "top, queries, logs, clients, jobs, events, operations, audit, usage"),
+            new Section("Tenants, keys and logins", "tenant, key, login, logout, profile"),
+            new Section("Tools", "mcp, api, pgbench, completion"),
+            new Section("Run a cluster", "node, join, token, config, doctor, postgres, nodes, groups, db move, rotate"),
+            new Section("Back up and repair", "backup, recover, db verify, db repair, db damage, timelines"),
+            new Section("Test the platform", "bench, verify"));
+
     private Help() {}
 
     static String all(List<Command> commands) {
-        return "Usage: spg99 COMMAND\nServerless PostgreSQL on stock PostgreSQL 17 and 18.\n\nRun a platform:\n"
-                + table(PLATFORM)
-                + "\nUse a platform:\n"
-                + table(rows(commands))
+        StringBuilder page =
+                new StringBuilder("Usage: spg99 COMMAND\nServerless PostgreSQL on stock PostgreSQL 17 and 18.\n");
+        Map<String, List<String>> rows = new LinkedHashMap<>();
+        PLATFORM.forEach(row -> rows.put(row.getFirst(), row));
+        commands.stream()
+                .filter(command -> !command.description().isEmpty())
+                .forEach(command -> rows.put(command.name(), List.of(command.synopsis(), command.description())));
+        for (Section section : SECTIONS) {
+            page.append("\n" + section.title() + ":\n" + table(section.take(rows)));
+        }
+        if (!rows.isEmpty()) {
+            page.append("\nOther commands:\n" + table(List.copyOf(rows.values())));
+        }
+        return page
                 + examples(FIRST_STEPS)
-                + "\nThe commands of the second list take -o table|json|yaml and --profile NAME.\n"
-                + "Run 'spg99 COMMAND --help' for the options of a command.\n"
+                + "\nA command that calls a platform takes -o table|json|yaml and --profile NAME.\n"
+                + "Run 'spg99 COMMAND --help' for the options of a command, and 'spg99 --version' for the version.\n"
                 + "Exit codes: 0 success, 1 failure, 2 invalid call, 4 permission denied, 5 --wait timed out.\n";
     }
 

@@ -126,7 +126,7 @@ final class ImportApi implements Platform {
                 }
                 call.api().call("DELETE", Api.query(DeletionCommands.pathById(database), "force", "true"), Json.NULL);
             }
-            Watch.gone(call, database);
+            Watch.gone(call, database, Json.NULL);
         });
     }
 

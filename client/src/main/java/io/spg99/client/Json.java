@@ -227,8 +227,13 @@ final class Json {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        return printable(text.toString());
+    }
+
+    /** Escapes the characters of a JSON text that would command a terminal. */
+    static String printable(String json) {
         return UNPRINTABLE
-                .matcher(text.toString())
+                .matcher(json)
                 .replaceAll(found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
     }
 

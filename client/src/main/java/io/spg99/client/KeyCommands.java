@@ -8,7 +8,7 @@ final class KeyCommands {
 
     static final String RECOVERY_PATH = "/v2/admin-keys";
 
-    private static final String PERMISSIONS = "create_tenant, create_db, scale, delete";
+    static final String PERMISSIONS = "create_tenant, create_db, scale, delete";
 
     private KeyCommands() {}
 

@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.client.transfer.TransferFailure;
+import io.spg99.settings.CheckedOutput;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -21,7 +22,7 @@ public final class Main {
                 System.getenv(),
                 Path.of(""),
                 System.in,
-                new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8),
+                new CheckedOutput(new FileOutputStream(FileDescriptor.out), StandardCharsets.UTF_8),
                 new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
                 Optional.ofNullable(System.console()));
         // Halting is faster than exiting, and there is nothing to wait for or to clean up.
@@ -55,10 +56,20 @@ public final class Main {
 
     /** @return the exit code */
     static int run(List<String> words, Caller caller) {
+        int exitCode = execute(words, caller);
+        Optional<String> lost = caller.out() instanceof CheckedOutput out ? out.failure() : Optional.empty();
+        if (lost.isEmpty()) {
+            return exitCode;
+        }
+        caller.say("spg99: " + lost.get());
+        return exitCode == 0 || exitCode == Failure.DIFFERENT ? Failure.FAILED : exitCode;
+    }
+
+    private static int execute(List<String> words, Caller caller) {
         try {
             new CommandLine(commands()).run(words, caller);
             return 0;
-        } catch (Output.ReaderGone e) {
+        } catch (Output.Closed e) {
             return 0;
         } catch (Failure e) {
             caller.out().flush();

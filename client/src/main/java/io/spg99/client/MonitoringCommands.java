@@ -37,6 +37,9 @@ final class MonitoringCommands {
         "CALLS=calls", "TOTAL MS=total_ms", "MEAN MS=mean_ms", "ROWS=rows", "BLOCKS READ=blocks_read", "QUERY=query"
     };
 
+    /** The API gives no more. */
+    private static final int MOST_STATEMENTS = 500;
+
     private MonitoringCommands() {}
 
     static List<Command> all() {
@@ -57,12 +60,14 @@ final class MonitoringCommands {
                                 MonitoringCommands::queries)
                         .option("--since TIME", "Count only from a date, a time, or so long ago (default: all time).")
                         .option("--until TIME", "The end, in the same forms.")
+                        .option("--limit N", "Show at most this many statements, up to " + MOST_STATEMENTS + ".")
                         .option("--platform", "Include the platform's own statements.")
                         .option("--running", "Show the running statements instead, and which ones block them.")
                         .option("--cancel ID", "Cancel the running statement with this ID.")
                         .examples("acme/shop --since 1h", "acme/shop --running"),
                 Command.of("logs", "TENANT/DB", "Show the log of a database.", MonitoringCommands::logs)
                         .option("-f, --follow", "Keep printing new lines, until Ctrl-C.")
+                        .option("--limit N", "Show only the newest N lines. It does not work with --follow.")
                         .option("--grep TEXT", "Show only lines that contain this text.")
                         .option("--since TIME", "The start: a date, a time, or how long ago (default: 1h).")
                         .examples("acme/shop --follow", "acme/shop --since 2d --grep deadlock"));
@@ -183,12 +188,15 @@ final class MonitoringCommands {
                             .map(text -> Times.past("--" + name, text))
                             .orElse(""));
         }
+        Optional<Integer> limit = call.limit(MOST_STATEMENTS);
+        path = Api.query(path, "limit", limit.map(String::valueOf).orElse(""));
         Json queries = call.api().get(Api.query(path, "platform", call.has("--platform") ? "true" : ""));
-        List<Json> rows = running ? queries.items("running") : rows(queries);
+        List<Json> all = running ? queries.items("running") : rows(queries);
+        List<Json> rows = all.stream().limit(limit.orElse(all.size())).toList();
         call.printList(
                 call.output().isTable()
                         ? rows.stream()
-                                .map(row -> shortened(row).with("blockers", blockers(row, rows)))
+                                .map(row -> shortened(row).with("blockers", blockers(row, all)))
                                 .toList()
                         : rows,
                 running ? RUNNING : STATISTICS);
@@ -231,24 +239,25 @@ final class MonitoringCommands {
         String search = call.value("--grep").orElse("");
         String path = call.database().path() + "/logs";
         Output output = call.output();
+        int limit = Events.limit(call).orElse(Integer.MAX_VALUE);
         if (!call.has("--follow")) {
-            lines(call.api(), path, since, search).forEach(line -> print(output, line));
+            lines(call.api(), path, since, search, limit).forEach(line -> print(output, line));
             return;
         }
         String stream = Api.query(path, "since", since, "search", search, "follow", "true");
         Events.follow(call.api(), stream, Duration.ZERO, line -> print(output, line));
     }
 
-    /** Returns all lines since a time, oldest first. The API gives them page by page from the newest one back. */
-    private static List<Json> lines(Api api, String path, String since, String search) {
+    /** Returns the newest lines since a time, oldest first. The API gives them page by page from the newest one back. */
+    private static List<Json> lines(Api api, String path, String since, String search, int limit) {
         List<Json> lines = new ArrayList<>();
         List<Json> page;
         do {
             String before = lines.isEmpty() ? "" : lines.getFirst().text("id");
-            page = rows(api.get(
-                    Api.query(path, "since", since, "search", search, "limit", "" + LOG_PAGE, "before", before)));
+            String size = String.valueOf(Math.min(LOG_PAGE, limit - lines.size()));
+            page = rows(api.get(Api.query(path, "since", since, "search", search, "limit", size, "before", before)));
             lines.addAll(0, page);
-        } while (page.size() == LOG_PAGE);
+        } while (page.size() == LOG_PAGE && lines.size() < limit);
         return lines;
     }
 

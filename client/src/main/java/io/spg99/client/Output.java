@@ -9,6 +9,8 @@ import org.yaml.snakeyaml.Yaml;
 /** Prints data, in the form that was asked for, and nothing but data. */
 record Output(Caller caller, String format) {
 
+    private static final int NARROW = 100;
+
     boolean isTable() {
         return format.equals("table");
     }
@@ -21,15 +23,32 @@ record Output(Caller caller, String format) {
     void list(List<Json> rows, String... columns) {
         if (isTable()) {
             if (!rows.isEmpty()) {
-                caller.out().print(table(rows, columns));
+                caller.out().print(Cells.align(cells(rows, columns), caller.colours()));
             }
         } else {
             value(Json.list(rows));
         }
-        check();
     }
 
-    private String table(List<Json> rows, String... columns) {
+    /** Prints a table for a terminal. It leaves out each column that does not fit, apart from the first two. */
+    void listNarrow(List<Json> rows, List<String> columns) {
+        List<String> fitting = new ArrayList<>();
+        int used = -Cells.GAP;
+        for (String column : columns) {
+            int width = Cells.GAP
+                    + cells(rows, column).stream()
+                            .mapToInt(line -> Cells.width(line.getFirst()))
+                            .max()
+                            .orElse(0);
+            if (fitting.size() < 2 || used + width <= NARROW) {
+                fitting.add(column);
+                used += width;
+            }
+        }
+        list(rows, fitting.toArray(String[]::new));
+    }
+
+    private static List<List<String>> cells(List<Json> rows, String... columns) {
         List<List<String>> cells = new ArrayList<>();
         cells.add(Stream.of(columns)
                 .map(column -> column.substring(0, column.indexOf('=')))
@@ -42,7 +61,7 @@ record Output(Caller caller, String format) {
             }
             cells.add(line);
         }
-        return Cells.align(cells, caller.colours());
+        return cells;
     }
 
     /** One object: in a table, a line for each field that has a value. */
@@ -58,7 +77,6 @@ record Output(Caller caller, String format) {
         } else {
             value(object);
         }
-        check();
     }
 
     /** What has a text of its own, which others read: a DSN, a script. */
@@ -68,7 +86,6 @@ record Output(Caller caller, String format) {
         } else {
             value(object);
         }
-        check();
     }
 
     /** One of a stream of objects, each printed at once: lines, JSON lines, or YAML documents. */
@@ -78,12 +95,11 @@ record Output(Caller caller, String format) {
             case "yaml" -> caller.out().print("---\n" + yaml(object));
             default -> caller.out().println(line);
         }
-        check();
+        requireOpen();
     }
 
     void raw(String text) {
         caller.out().print(text);
-        check();
     }
 
     private void value(Json value) {
@@ -106,12 +122,16 @@ record Output(Caller caller, String format) {
         return new Yaml(options).dump(value.toJava());
     }
 
-    /** Who reads has had enough, as {@code head} does: that is no error, but the end. */
-    private void check() {
+    /**
+     * Ends a command whose only work is to go on printing. Any other command finishes its work, so that its exit code
+     * is right also if {@code head} has taken only the first lines.
+     */
+    void requireOpen() {
         if (caller.out().checkError()) {
-            throw new ReaderGone();
+            throw new Closed();
         }
     }
 
-    static final class ReaderGone extends RuntimeException {}
+    /** The output takes no more. {@link Main} decides whether that is a failure. */
+    static final class Closed extends RuntimeException {}
 }

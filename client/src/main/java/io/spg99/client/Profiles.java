@@ -53,6 +53,10 @@ record Profiles(Path directory) {
     Server get(String name) {
         Path file = file(name);
         if (!Files.exists(file)) {
+            if (name.matches("[Ll]\\d")) {
+                throw Failure.wrongCall("there is no profile '%s': a profile is a saved login, and --size takes a size"
+                        .formatted(name));
+            }
             List<String> known = names();
             throw Failure.wrongCall("there is no profile '%s': %s"
                     .formatted(

@@ -29,12 +29,10 @@ final class ServerCommands {
                 Command.of(
                                 "console",
                                 "",
-                                "Print the address of the web Console.",
-                                call -> call.output()
-                                        .text(
-                                                call.serverUrl() + "/",
-                                                Json.object().with("console_url", call.serverUrl() + "/")))
-                        .examples(""),
+                                "Print a link that logs a browser in to the web Console, once.",
+                                ServerCommands::console)
+                        .option("--no-login", "Print only the address, at which the Console asks for an API key.")
+                        .examples("", "--no-login"),
                 Command.of(
                                 "usage",
                                 "[TENANT]",
@@ -49,6 +47,20 @@ final class ServerCommands {
                 Command.of("api", "METHOD PATH", "Send any request to the HTTP API.", ServerCommands::api)
                         .option("-d, --data JSON", "The request body; '-' reads it from standard input.")
                         .examples("GET /v2/tenants", "POST /v2/tenants -d '{\"name\": \"acme\"}'"));
+    }
+
+    /** The link has a token of its own, so the API key reaches neither the browser's history nor a log. */
+    private static void console(Call call) {
+        String address = call.serverUrl() + "/";
+        Json answer = Json.object().with("console_url", address);
+        if (call.has("--no-login")) {
+            call.output().text(address, answer);
+            return;
+        }
+        String link = call.serverUrl()
+                + call.api().post("/v2/keys/current/login-link", Json.NULL).text("path");
+        call.output().text(link, answer.with("login_url", link));
+        call.say("The link works once within 12 hours, and gives the rights of your API key.");
     }
 
     private static void status(Call call) {

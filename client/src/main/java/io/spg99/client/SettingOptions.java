@@ -31,7 +31,9 @@ final class SettingOptions {
             String value = placeholder(setting.type());
             // Help and completion offer the words of such an option.
             String reset = value.contains("|") ? "|" + DatabaseSetting.RESET : "";
-            result = result.option(name(setting) + " " + value + reset, setting.description());
+            // The API's word for a size is also that of the option --profile, which names a login.
+            String usual = name(setting).endsWith("-profile") ? name(setting).replace("-profile", "-size, ") : "";
+            result = result.option(usual + name(setting) + " " + value + reset, setting.description());
         }
         return result;
     }

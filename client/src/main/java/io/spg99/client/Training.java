@@ -44,6 +44,7 @@ public final class Training {
             List.of("complete-words", "--", "db", "sh"),
             List.of("status"),
             List.of("--help"),
+            List.of("dev", "--help"),
             List.of("no-such-command"));
 
     private Training() {}

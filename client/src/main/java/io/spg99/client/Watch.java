@@ -66,6 +66,9 @@ final class Watch {
                         accepted,
                         () -> call.api().find(name.path()),
                         database -> database.map(now -> {
+                                    if (done.test(now)) {
+                                        return true;
+                                    }
                                     if (now.text("state").equals("error")) {
                                         throw Failure.failed(
                                                 "%s failed to start: %s".formatted(name, now.text("last_error")));
@@ -74,7 +77,7 @@ final class Watch {
                                         throw Failure.failed("%s could not change its size: %s"
                                                 .formatted(name, now.text("scale_failure_reason")));
                                     }
-                                    return done.test(now);
+                                    return false;
                                 })
                                 .orElseThrow(() -> deleted(call, name, accepted)))
                 .orElseThrow();
@@ -89,15 +92,20 @@ final class Watch {
                         : name + " was deleted during the wait");
     }
 
-    /** Waits until there is no such database, or another one of its name. */
-    static void gone(Call call, Json database) {
+    /** Waits until there is no such database, or another one of its name, or until somebody has undeleted it. */
+    static void gone(Call call, Json database, Json accepted) {
         DatabaseName name = call.database();
+        Predicate<Json> isSame = now -> now.get("id").equals(database.get("id"));
+        Predicate<Json> isBack = now ->
+                accepted.text("state").equals("deleting") && !now.text("state").equals("deleting");
         until(
-                call,
-                name.toString(),
-                database,
-                () -> call.api().find(name.path()),
-                now -> now.isEmpty() || !now.get().get("id").equals(database.get("id")));
+                        call,
+                        name.toString(),
+                        database,
+                        () -> call.api().find(name.path()),
+                        now -> now.filter(isSame).filter(isBack.negate()).isEmpty())
+                .filter(isSame)
+                .ifPresent(back -> call.say("%s was deleted, and has been undeleted since.".formatted(name)));
     }
 
     interface Look {
@@ -181,6 +189,7 @@ final class Watch {
             String now = bytes.toString(StandardCharsets.UTF_8);
             if (!now.equals(before)) {
                 call.output().raw((caller.terminal().isPresent() ? CLEAR_SCREEN : "") + now);
+                call.output().requireOpen();
                 before = now;
             }
             LockSupport.parkNanos(SCREEN.toNanos());

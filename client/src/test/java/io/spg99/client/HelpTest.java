@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Help pages and suggestions for typos. They need no server. */
 class HelpTest {
 
-    private static final Pattern SHELL_WORD = Pattern.compile("'[^']*'|\\S+");
+    static final Pattern SHELL_WORD = Pattern.compile("'[^']*'|\\S+");
 
     private static Outcome run(String line) {
         return FakePlatform.run(Map.of(), Path.of(""), "", line.strip().split(" +"));

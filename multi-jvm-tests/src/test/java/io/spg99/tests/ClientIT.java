@@ -173,11 +173,14 @@ class ClientIT {
         String help = pipe("./spg99 --help").out();
         Set<String> listed = new TreeSet<>();
         Matcher names = Pattern.compile("(?m)^  ([a-z_]+(?: [a-z-]+)?)(?= |$)")
-                .matcher(help.substring(help.indexOf("Use a platform:")));
+                .matcher(help.substring(0, help.indexOf("Examples:")));
         while (names.find()) {
             listed.add(names.group(1));
         }
         listed.removeAll(Set.of("pgbench", "pg_dump"));
+        // These belong to the server program.
+        listed.removeAll(
+                Set.of("dev", "node", "join", "config", "postgres", "doctor", "backup", "recover", "bench", "verify"));
         // These need several nodes, or would disturb the other tests of this platform. The cluster test runs them.
         listed.removeAll(Set.of("nodes drain", "nodes undrain", "nodes remove", "rotate ca", "rotate master-key"));
         // These need a second Safekeeper group. GroupsIT runs them.

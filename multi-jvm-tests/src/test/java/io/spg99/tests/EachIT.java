@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Cli.Outcome;
 import io.spg99.tests.process.DevProcess;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -71,7 +73,54 @@ class EachIT {
 
         Outcome write = query("crm", "COMMIT; BEGIN READ WRITE; DELETE FROM item; COMMIT");
         assertTrue(write.err().contains("read-only"), write.err());
+        Outcome returning = query("crm", "DELETE FROM item RETURNING id");
+        assertTrue(returning.err().contains("cannot execute DELETE in a read-only"), returning.err());
         assertEquals("7", shop.query("crm", "SELECT id FROM item"));
+    }
+
+    /** The second database's row is wider than the command's heap. */
+    @Test
+    void aQueryThatWaitsForItsTurnHoldsNoLock_andARowOfAnyWidthFits(@TempDir Path files) throws Exception {
+        shop.put("crm", "{}");
+        shop.execute("app", "CREATE TABLE item AS SELECT 1 AS size");
+        shop.execute(
+                "crm",
+                "CREATE TABLE item AS SELECT CASE g WHEN 300 THEN 60000000 ELSE 1 END AS size FROM generate_series(1, 300) g");
+        Map<String, String> environment = Map.of("TMPDIR", files.toString(), "_JAVA_OPTIONS", "-Xmx56m");
+        Cli.Running report;
+        try (Connection slow = shop.connect("app");
+                Statement first = slow.createStatement();
+                Connection migration = shop.connect("crm");
+                Statement second = migration.createStatement()) {
+            first.execute("BEGIN; LOCK item");
+            second.execute("BEGIN; LOCK item");
+            report = cli.start(
+                    environment,
+                    "each",
+                    shop.name() + "/*",
+                    "--sql",
+                    "SELECT repeat('x', size) FROM item",
+                    "-o",
+                    "csv");
+            Awaitility.await()
+                    .until(() -> shop.query("crm", "SELECT count(*) FROM pg_locks WHERE NOT granted")
+                            .equals("1"));
+
+            // The report gets the lock first.
+            second.execute("COMMIT");
+            second.setQueryTimeout((int) Limits.HANG.toSeconds());
+            second.execute("ALTER TABLE item ADD note text");
+
+            try (Stream<Path> left = Files.list(files)) {
+                assertEquals(List.of(), left.toList());
+            }
+        }
+
+        List<String> lines = report.await().good().out().lines().toList();
+        assertEquals(302, lines.size());
+        assertEquals(
+                (shop.name() + "/crm,\"\"").length() + 60_000_000,
+                lines.getLast().length());
     }
 
     @Test

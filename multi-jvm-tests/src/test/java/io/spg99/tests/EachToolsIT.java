@@ -257,7 +257,8 @@ class EachToolsIT {
         assertEquals(List.of("17"), answers(version));
 
         shop.execute(customers.getLast(), "ALTER TABLE contact DROP language");
-        await(start(options, List.of())).good();
+        String summary = await(start(options, List.of())).good().out();
+        assertTrue(summary.contains("The restore point before_upgrade_to_18 never expires"), summary);
         assertEquals(List.of("18"), answers(version));
     }
 }

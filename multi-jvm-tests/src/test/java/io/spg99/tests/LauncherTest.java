@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -241,7 +242,7 @@ class LauncherTest {
         jre("usr/lib/jvm/jre-25", 25);
         environment.put("SPG99_TRAINING", "off");
         String withTools = " -cp %s/lib/a.jar:%s/tools/c.jar io.spg99.cluster.cli.Main ".formatted(home, home);
-        for (String command : List.of("bench read", "verify wal", "help bench", "help verify", "bench")) {
+        for (String command : List.of("bench read", "verify wal", "bench")) {
             assertRunBy(25, run(command.split(" ", -1)));
             assertTrue(calls().getLast().endsWith(withTools + command), calls().getLast());
         }
@@ -252,6 +253,23 @@ class LauncherTest {
         List<String> options =
                 Files.readAllLines(machine.resolve("home/.cache/spg99" + home + "/platform/jvm.options"));
         assertEquals('"' + home.resolve("lib/a.jar").toString() + '"', options.get(options.indexOf("-cp") + 1));
+    }
+
+    @Test
+    void givenAPackage_whenHelpOrTheVersionIsAskedFor_thenTheServerProgramIsNotStarted() throws Exception {
+        unpack();
+        Path java = jre("usr/lib/jvm/jre-25", 25);
+        Files.writeString(java.resolve("release"), "JAVA_RUNTIME_VERSION=\"25.0.1+8\"\n", StandardOpenOption.APPEND);
+
+        assertEquals(new Outcome(0, List.of("spg99 1.0", "Java 25.0.1+8")), run("--version"));
+        assertFalse(Files.exists(log("java")));
+        for (String command :
+                List.of("dev --help", "help bench", "bench read -h", "node --config x --help", "-h doctor")) {
+            assertRunBy(25, run(command.split(" ", -1)));
+            assertTrue(calls().getLast().endsWith(" io.spg99.client.Main " + command), calls().getLast());
+        }
+        launcher = program(machine.resolve("full"), "#!/bin/sh\nexec '%s' --version >/dev/full\n".formatted(launcher));
+        assertEquals(new Outcome(1, List.of("spg99: cannot write the output")), run());
     }
 
     /** The names of its logs are not those of JDK 25, and a wrong name ends a JVM. */

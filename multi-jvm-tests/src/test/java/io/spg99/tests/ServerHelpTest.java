@@ -5,15 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.cli.Main;
+import io.spg99.settings.CheckedOutput;
+import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** The help pages and usage errors of the server program, including the benchmarks and the simulation. */
@@ -104,5 +113,60 @@ class ServerHelpTest {
         int exitCode = Main.commandLine().setErr(new PrintWriter(err, true)).execute(call.split(" ", -1));
         assertEquals("spg99: " + message + "\n", err.toString());
         assertEquals(2, exitCode);
+    }
+
+    /** All commands end in the same method. Those that do real work here also show how the commands print. */
+    @Test
+    void everyCommandFailsIfItsOutputIsFull(@TempDir Path directory) throws IOException {
+        Path settings = Files.writeString(
+                directory.resolve("node.conf"), "spg99.node.roles = gateway\nspg99.cluster.seeds = [\"db1:17355\"]");
+        CommandLine commands = Main.commandLine();
+        Stream<String> pages = withSubcommands(commands)
+                .filter(command -> !command.getCommandSpec().usageMessage().hidden())
+                .map(command -> command.getCommandSpec().qualifiedName().substring("spg99".length()) + " --help");
+        for (String call : Stream.concat(Stream.of("--version", "config check --offline " + settings), pages)
+                .toList()) {
+            StringWriter err = new StringWriter();
+            try (CheckedOutput full = new CheckedOutput(new FileOutputStream("/dev/full"), StandardCharsets.UTF_8)) {
+                commands.setErr(new PrintWriter(err, true));
+
+                assertEquals(1, Main.run(commands, List.of(call.strip().split(" ")), full), call + err);
+            }
+            assertTrue(err.toString().startsWith("spg99: cannot write the output: "), call + err);
+        }
+    }
+
+    /** The client prints these pages, because it starts much faster. */
+    @Test
+    void theClientHasThePresentPages() throws IOException {
+        String pages = withSubcommands(Main.commandLine())
+                .skip(1)
+                .filter(command -> !command.getCommandSpec().usageMessage().hidden())
+                .map(ServerHelpTest::section)
+                .collect(Collectors.joining("", "ServerHelpTest writes this file. Do not edit it.\n", ""));
+        Path fresh = Files.writeString(Path.of("target", "server-help.txt"), pages);
+        String stored = "client/src/main/resources/io/spg99/client/server-help.txt";
+
+        assertTrue(
+                Files.readString(Path.of("..", stored)).equals(pages),
+                "a help page has changed: run 'cp multi-jvm-tests/%s %s'".formatted(fresh, stored));
+    }
+
+    private static String section(CommandLine command) {
+        CommandSpec spec = command.getCommandSpec();
+        spec.usageMessage().autoWidth(false).width(80);
+        String options = spec.options().stream()
+                .filter(option -> !option.hidden())
+                .map(option -> "; " + String.join(", ", option.names())
+                        + (option.arity().min() == 0
+                                ? ""
+                                : " " + option.paramLabel().replace(' ', '_')))
+                .sorted()
+                .collect(Collectors.joining());
+        return "\n== %s%s\n%s"
+                .formatted(
+                        spec.qualifiedName().substring("spg99 ".length()),
+                        options,
+                        command.getUsageMessage(CommandLine.Help.Ansi.OFF));
     }
 }

@@ -3,23 +3,27 @@ package io.spg99.client.each;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.TransferFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Field;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.postgresql.PGConnection;
-import org.postgresql.core.Oid;
-import org.postgresql.jdbc.PgResultSet;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.PGStream;
+import org.postgresql.core.QueryExecutorBase;
 
-/** One query in a session that no statement can make writable. Its rows are fetched in batches. */
+/**
+ * One query in a session that no statement can make writable. The driver only logs in: it would keep a whole batch of
+ * rows in memory, and nothing limits the width of a row.
+ */
 public final class ReadOnlyQuery implements AutoCloseable {
-
-    private static final int BATCH_ROWS = 200;
 
     private static final String READ_ONLY = "spg99.read_only";
 
@@ -33,36 +37,26 @@ public final class ReadOnlyQuery implements AutoCloseable {
     public record Column(String name, Kind kind) {}
 
     private final Connection connection;
-    private final ResultSet rows;
-    private final List<Column> columns = new ArrayList<>();
-    private boolean ended;
+    private final ResultSpool spool = new ResultSpool();
+    private final QueryRows rows;
 
-    private ReadOnlyQuery(Connection connection, String sql) throws SQLException {
+    private ReadOnlyQuery(Connection connection, String sql) throws SQLException, IOException {
         this.connection = connection;
         if (!"on".equals(connection.unwrap(PGConnection.class).getParameterStatus(READ_ONLY))) {
             throw new SQLException("the database cannot enforce a read-only session, so the query was not run");
         }
         Sql.execute(connection, "SET TimeZone = 'UTC'");
-        // The driver fetches in batches only inside a transaction.
-        connection.setAutoCommit(false);
-        Statement statement = connection.createStatement();
-        statement.setEscapeProcessing(false);
-        statement.setFetchSize(BATCH_ROWS);
-        if (!statement.execute(sql)) {
-            throw notOneQuery();
-        }
-        this.rows = statement.getResultSet();
-        // A comment after the last semicolon is a further statement, without rows.
-        do {
-            if (statement.getMoreResults(Statement.KEEP_CURRENT_RESULT)) {
-                throw notOneQuery();
-            }
-        } while (statement.getUpdateCount() >= 0);
-        PgResultSet typed = rows.unwrap(PgResultSet.class);
-        ResultSetMetaData described = rows.getMetaData();
-        for (int i = 1; i <= described.getColumnCount(); i++) {
-            columns.add(new Column(described.getColumnLabel(i), kind(typed.getColumnOID(i))));
-        }
+        // The transaction is never committed.
+        Sql.execute(connection, "BEGIN");
+        PGStream server = streamOf(connection);
+        // Parse, Bind, Describe and Execute for the unnamed statement, without parameters and with text results.
+        send(server, 'P', "\0" + sql + "\0\0\0");
+        send(server, 'B', "\0".repeat(8));
+        send(server, 'D', "P\0");
+        send(server, 'E', "\0".repeat(5));
+        send(server, 'S', "");
+        server.flush();
+        this.rows = new QueryRows(answerOf(server), this::endSession);
     }
 
     /** @throws TransferFailure with the server's message */
@@ -70,61 +64,98 @@ public final class ReadOnlyQuery implements AutoCloseable {
         Connection connection = database.with("application_name", "spg99 each")
                 .with("options", "-c " + READ_ONLY + "=on")
                 .connect(Map.of());
+        ReadOnlyQuery query = null;
         try {
-            return new ReadOnlyQuery(connection, sql);
+            query = new ReadOnlyQuery(connection, sql);
+            return query;
         } catch (SQLException e) {
-            close(connection);
             throw new TransferFailure(TransferFailure.reason(e));
+        } catch (IOException e) {
+            throw QueryRows.lost(e);
+        } finally {
+            if (query == null) {
+                close(connection);
+            }
         }
     }
 
-    private static SQLException notOneQuery() {
-        return new SQLException("--sql takes one statement that returns rows");
+    /** The driver has no public way to its connection after the login. */
+    private static PGStream streamOf(Connection connection) throws SQLException {
+        try {
+            Field field = QueryExecutorBase.class.getDeclaredField("pgStream");
+            field.setAccessible(true);
+            return (PGStream) field.get(connection.unwrap(BaseConnection.class).getQueryExecutor());
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("this version of PgJDBC has no field pgStream", e);
+        }
     }
 
-    /** The driver would query the catalogs for the name of a type. */
-    private static Kind kind(int type) {
-        return switch (type) {
-            case Oid.INT2, Oid.INT4, Oid.INT8, Oid.OID, Oid.FLOAT4, Oid.FLOAT8, Oid.NUMERIC -> Kind.NUMBER;
-            case Oid.BOOL -> Kind.BOOLEAN;
-            case Oid.JSON, Oid.JSONB -> Kind.JSON;
-            default -> Kind.TEXT;
+    private static void send(PGStream server, char type, String body) throws IOException {
+        byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+        server.sendChar(type);
+        server.sendInteger4(Integer.BYTES + bytes.length);
+        server.send(bytes);
+    }
+
+    /** A read waits for all the bytes that it asks for. */
+    private static InputStream answerOf(PGStream server) {
+        return new InputStream() {
+            @Override
+            public int read() throws IOException {
+                return server.receiveChar();
+            }
+
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                server.receive(bytes, offset, length);
+                return length;
+            }
         };
     }
 
+    public QueryRows rows() {
+        return rows;
+    }
+
+    /** @deprecated use {@link #rows} */
+    @Deprecated
     public List<Column> columns() {
-        return columns;
+        return rows.columns();
     }
 
-    /** Returns the next rows in PostgreSQL's text form, or none at the end. The session ends with the last row. */
+    /** @deprecated use {@link #rows}, because this keeps a row of any width in memory */
+    @Deprecated
     public List<List<Optional<String>>> next() {
-        List<List<Optional<String>>> batch = new ArrayList<>();
-        try {
-            while (!ended && batch.size() < BATCH_ROWS) {
-                if (rows.next()) {
-                    batch.add(row());
-                } else {
-                    close();
-                }
-            }
-            return batch;
-        } catch (SQLException e) {
-            throw new TransferFailure(TransferFailure.reason(e));
+        if (!rows.isAtWideRow()) {
+            return rows.nextBatch();
         }
+        List<Optional<String>> row = new ArrayList<>();
+        rows.readWideRow((column, value) -> row.add(value.map(parts -> {
+            StringBuilder text = new StringBuilder();
+            parts.forEachRemaining(text::append);
+            return text.toString();
+        })));
+        return List.of(row);
     }
 
-    private List<Optional<String>> row() throws SQLException {
-        List<Optional<String>> values = new ArrayList<>();
-        for (int i = 1; i <= columns.size(); i++) {
-            values.add(Optional.ofNullable(rows.getString(i)));
-        }
-        return values;
+    /**
+     * Reads the whole result now, and ends the session.
+     *
+     * @param directory gets a file without a name, unless the result is short
+     * @param check runs often, and throws if the result is no longer wanted
+     */
+    public void spool(Path directory, Runnable check) {
+        rows.moveTo(spool, directory, check);
+    }
+
+    private void endSession() {
+        close(connection);
     }
 
     @Override
     public void close() {
-        ended = true;
-        close(connection);
+        endSession();
+        spool.close();
     }
 
     private static void close(Connection connection) {

@@ -68,6 +68,10 @@ final class StdioTransport implements McpServerTransportProvider {
         try {
             for (int next = in.read(); next >= 0; next = in.read()) {
                 if (next == '\n') {
+                    if (out.checkError()) {
+                        // No tool may run whose answer would be lost.
+                        return;
+                    }
                     receive(line);
                     line.reset();
                 } else if (line.size() <= MOST_LINE_BYTES) {

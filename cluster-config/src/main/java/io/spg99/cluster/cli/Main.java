@@ -2,8 +2,13 @@ package io.spg99.cluster.cli;
 
 import io.spg99.cluster.input.UserError;
 import io.spg99.compute.log.ShownText;
+import io.spg99.settings.CheckedOutput;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,12 +44,27 @@ public final class Main {
         // A replaced pod has a new address. The JDK and Pekko would each keep the old one for 30 s, and both read this
         // property before their first lookup.
         System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "5");
+        CheckedOutput out = new CheckedOutput(new FileOutputStream(FileDescriptor.out), System.out.charset());
+        System.setOut(out);
         List<String> words = new ArrayList<>(List.of(arguments));
         if (!words.isEmpty() && words.getFirst().equals("help")) {
             words.removeFirst();
             words.add("--help");
         }
-        System.exit(commandLine().execute(words.toArray(String[]::new)));
+        System.exit(run(commandLine(), words, out));
+    }
+
+    /**
+     * Runs a command, and returns its exit code. A failed write does not interrupt the command, because a node must not
+     * end when the disk of its output is full.
+     */
+    public static int run(CommandLine commands, List<String> words, CheckedOutput out) {
+        commands.setOut(new PrintWriter(out, true, out.charset()));
+        int exitCode = commands.execute(words.toArray(String[]::new));
+        commands.getOut().flush();
+        Optional<String> lost = out.failure();
+        lost.ifPresent(reason -> commands.getErr().println("spg99: " + reason));
+        return lost.isPresent() && exitCode == 0 ? 1 : exitCode;
     }
 
     /** Returns all commands of the server program, including those that other jars on the class path provide. */

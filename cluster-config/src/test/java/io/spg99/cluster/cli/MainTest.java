@@ -26,6 +26,35 @@ class MainTest {
         }
     }
 
+    /** As the benchmarks do. */
+    @Command(name = "print")
+    public static final class Print implements Subcommand {
+        @Override
+        public void run() {
+            System.out.println("a figure");
+        }
+    }
+
+    @Test
+    void whenSystemOutIsFull_thenTheProgramFails(@TempDir Path directory) throws Exception {
+        Path services = Files.createDirectories(directory.resolve("META-INF/services"));
+        Files.writeString(services.resolve(Subcommand.class.getName()), Print.class.getName());
+        Path errors = directory.resolve("errors");
+        Process program = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-cp",
+                        System.getProperty("java.class.path") + File.pathSeparator + directory,
+                        Main.class.getName(),
+                        "print")
+                .redirectError(errors.toFile())
+                .redirectOutput(new File("/dev/full"))
+                .start();
+
+        assertTrue(program.waitFor(HANG_SECONDS, TimeUnit.SECONDS));
+        assertEquals(1, program.exitValue());
+        assertTrue(Files.readString(errors).contains("spg99: cannot write the output: "));
+    }
+
     /** A log that starts earlier goes to the temporary directory, and not to the node's own. */
     @Test
     void whenTheCommandsAreSetUp_thenNoneOfThemStartsTheLog(@TempDir Path directory) throws Exception {

@@ -220,7 +220,10 @@ public final class OperationRows {
         return sql.first("SELECT * FROM " + SHOWN + "WHERE id = ?", OperationRows::row, id);
     }
 
-    /** Lists the newest first. A name means the database that has it now, and those that had it earlier. */
+    /**
+     * Lists the newest first. A name means the database that has it now, and those that had it earlier. Without a name,
+     * it leaves out the successes on the branches of rehearsals, of which one command makes hundreds.
+     */
     public CompletionStage<Page<LongOperation>> list(Filter filter, int limit, long offset) {
         Conditions wanted = new Conditions()
                 .andIfPresent("tenant_id = ?", filter.tenantId())
@@ -230,6 +233,9 @@ public final class OperationRows {
                 ((tenant = ? AND database = ?) OR database_id = (
                     SELECT d.id FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id WHERE t.name = ? AND d.name = ?))""";
         filter.database().ifPresent(names -> wanted.and(named, names.get(0), names.get(1), names.get(0), names.get(1)));
+        if (filter.database().isEmpty()) {
+            wanted.and("(state <> 'succeeded' OR coalesce(database, '') !~ ?)", RehearsalNames.PATTERN);
+        }
         String from = " FROM " + SHOWN + wanted.where();
         String select = "SELECT *" + from + " ORDER BY started_at DESC, id";
         return sql.ofTenant(filter.tenantId().orElse(""))

@@ -19,10 +19,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /** What databases have used, by the hour, also those that are gone; and what the account's plan allows. */
@@ -85,6 +90,9 @@ public final class UsageRows {
             ORDER BY now.id
             ON CONFLICT (database_id, hour)
                 DO UPDATE SET stored_bytes = excluded.stored_bytes, history_bytes = excluded.history_bytes""";
+
+    /** No database can have this name or this ID. */
+    private static final String REHEARSALS = "(rehearsals)";
 
     private final Sql sql;
     private final Clock clock;
@@ -236,8 +244,45 @@ public final class UsageRows {
         String unit = Duration.between(from, to).compareTo(HOURS_SHOWN) > 0 ? "day" : "hour";
         return sql.ofTenant(tenantId.orElse(""))
                 .transaction(connection -> new Usage(
-                        queryPlannedEachTime(connection, BY_DATABASE, UsageRows::ofDatabase, from, to, tenantId),
+                        joinRehearsals(queryPlannedEachTime(
+                                connection, BY_DATABASE, UsageRows::ofDatabase, from, to, tenantId)),
                         queryPlannedEachTime(connection, BY_TIME, UsageRows::ofTime, unit, from, to, tenantId)));
+    }
+
+    /** Each tenant gets one row for the deleted branches of its rehearsals, of which one command makes hundreds. */
+    private static List<OfDatabase> joinRehearsals(List<OfDatabase> databases) {
+        Pattern rehearsal = Pattern.compile(RehearsalNames.PATTERN);
+        List<OfDatabase> rows = new ArrayList<>();
+        Map<String, OfDatabase> joined = new TreeMap<>();
+        for (OfDatabase one : databases) {
+            if (one.deletedAt().isPresent() && rehearsal.matcher(one.name()).matches()) {
+                OfDatabase none = new OfDatabase(REHEARSALS, one.tenant(), REHEARSALS, one.deletedAt(), 0, 0, 0, 0);
+                joined.put(one.tenant(), sum(joined.getOrDefault(one.tenant(), none), one));
+            } else {
+                rows.add(one);
+            }
+        }
+        rows.addAll(joined.values());
+        // The sort is stable, so equal rows keep the order of the query.
+        rows.sort(Comparator.comparingDouble(OfDatabase::cuHours)
+                .thenComparingLong(OfDatabase::storedBytes)
+                .reversed());
+        return rows;
+    }
+
+    private static OfDatabase sum(OfDatabase row, OfDatabase more) {
+        return new OfDatabase(
+                row.id(),
+                row.tenant(),
+                row.name(),
+                Stream.concat(row.deletedAt().stream(), more.deletedAt().stream())
+                        .max(Comparator.naturalOrder()),
+                row.cuHours() + more.cuHours(),
+                row.egressBytes() + more.egressBytes(),
+                row.storedBytes() + more.storedBytes(),
+                row.storedByteHours() + more.storedByteHours(),
+                row.historyBytes() + more.historyBytes(),
+                row.historyByteHours() + more.historyByteHours());
     }
 
     private static OfDatabase ofDatabase(ResultSet row) throws SQLException {

@@ -90,6 +90,28 @@ class OperationsTest {
     }
 
     @Test
+    void aRehearsalsSuccessIsListedOnlyUnderItsName() {
+        create("rehearsed", "");
+        String name = "shop_rehearsal_0123abcd";
+        String id = API.post("/v2/tenants/rehearsed/dbs", "{\"name\":\"%s\"}".formatted(name))
+                .text("id");
+        DatabaseSpec branch = ((FakeDatabases) SERVICES.databases()).spec(id);
+        report(
+                branch,
+                5,
+                Optional.empty(),
+                restore(branch, "good").ended(State.SUCCEEDED, Optional.empty(), Instant.now()),
+                restore(branch, "bad").ended(State.FAILED, Optional.of("no room"), Instant.now()));
+
+        List<String> listed = API.get("/v2/operations?limit=500").json().findValuesAsText("id");
+
+        assertEquals(
+                List.of("bad"),
+                listed.stream().filter(List.of("good", "bad")::contains).toList());
+        assertEquals("2", API.get("/v2/operations?database=rehearsed/" + name).text("total"));
+    }
+
+    @Test
     void anOutcomeOutlastsLateReportsAndItsDatabase() {
         DatabaseSpec shop = create("late", "");
         LongOperation running = restore(shop, "a1");

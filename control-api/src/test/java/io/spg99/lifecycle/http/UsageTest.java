@@ -120,6 +120,30 @@ class UsageTest {
     }
 
     @Test
+    void givenDeletedRehearsals_whenUsageIsAskedFor_thenTheyAreOneRowWithTheirCost() {
+        book.used(database("rehearsed"), 2700, 0);
+        for (String name :
+                List.of("a_rehearsal_0123abcd", "b_rehearsal_89abcdef", "kept_rehearsal_00000000", "a_rehearsal")) {
+            String id = API.post("/v2/tenants/rehearsed/dbs", "{\"name\":\"" + name + "\"}")
+                    .text("id");
+            book.used(id, name.startsWith("kept") ? 900 : 1800, 10);
+            if (!name.startsWith("kept")) {
+                SERVICES.catalog().databases().remove(id).toCompletableFuture().join();
+            }
+        }
+        write();
+
+        JsonNode usage = API.get("/v2/account/usage?tenant=rehearsed").json();
+
+        assertEquals(
+                List.of("(rehearsals)", "shop", "a_rehearsal", "kept_rehearsal_00000000"),
+                usage.path("databases").findValuesAsText("name"));
+        assertEquals(1, usage.at("/databases/0/cu_hours").asDouble());
+        assertEquals(20, usage.at("/databases/0/egress_bytes").asLong());
+        assertEquals(2.5, usage.path("cu_hours").asDouble());
+    }
+
+    @Test
     void givenTheTrial_whenItsLimitsAreReached_thenTheAnswerSaysWhatToDo() {
         String id = database("trial");
         choose("trial");

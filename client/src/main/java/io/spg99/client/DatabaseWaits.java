@@ -1,0 +1,98 @@
+package io.spg99.client;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * What {@code --wait} waits for. A state can come and go between two polls, so each condition also recognizes what
+ * follows its event. The number of the generation only rises, with each start of a writer.
+ */
+final class DatabaseWaits {
+
+    private DatabaseWaits() {}
+
+    /** @param accepted the server's answer to the request, as in the other methods */
+    static Predicate<Json> stop(Call call, Json accepted) {
+        // A handoff whose old writer is stopping starts the new one before it obeys the stop.
+        double last =
+                accepted.number("generation") + (accepted.text("scale_state").equals("STOPPING_OLD") ? 1 : 0);
+        return database -> {
+            if (database.number("generation") > last) {
+                call.say(
+                        "%s was stopped, and a client or a job has woken it again. 'spg99 clients %1$s' lists its clients."
+                                .formatted(call.database()));
+                return true;
+            }
+            return isAsleep(database) || database.text("state").equals("error");
+        };
+    }
+
+    static Predicate<Json> start(Call call, Json accepted) {
+        boolean hadWriter = isAwake(accepted) || accepted.text("state").equals("booting");
+        return database -> {
+            boolean hasStarted = hadWriter || database.number("generation") > accepted.number("generation");
+            if (!hasStarted || !database.text("state").equals("stopped") || database.isTrue("restoring")) {
+                return isAwake(database);
+            }
+            // A start that a full cluster refuses leaves the database asleep, and not in the state 'error'.
+            if (!isAwake(accepted) && !database.isNull("last_error")) {
+                throw Failure.failed("%s did not start: %s".formatted(call.database(), database.text("last_error")));
+            }
+            if (database.number("target_scale") > 0) {
+                return false;
+            }
+            call.say("%s was started, and has been stopped again.".formatted(call.database()));
+            return true;
+        };
+    }
+
+    /** Another user or the autoscaler can choose a further size during the wait. */
+    static Predicate<Json> size(Call call, Json accepted, String size) {
+        return database -> {
+            String target = database.text("target_profile");
+            if (target.equals(size) || database.isNull("target_profile")) {
+                return hasSize(database, size);
+            }
+            if (database.text("current_profile").equals(size)
+                    || state(call, accepted).equals("succeeded")) {
+                call.say("%s got the size %s, and %s has been chosen since.".formatted(call.database(), size, target));
+                return true;
+            }
+            if (state(call, accepted).equals("running")) {
+                return false;
+            }
+            throw Failure.failed("%s was not seen at the size %s, because %s has been chosen since"
+                    .formatted(call.database(), size, target));
+        };
+    }
+
+    static boolean hasSize(Json database, String size) {
+        return database.text("current_profile").equals(size)
+                && List.of("STEADY", "COOLDOWN").contains(database.text("scale_state"));
+    }
+
+    /** Returns the state of the operation that the request has begun, or an empty text without a record. */
+    private static String state(Call call, Json accepted) {
+        return Optional.of(accepted.text("operation_id"))
+                .filter(id -> !id.isEmpty())
+                .flatMap(id -> call.api().find(Api.path("v2", "operations", id)))
+                .map(operation -> operation.text("state"))
+                .orElse("");
+    }
+
+    private static boolean isAwake(Json database) {
+        return is(database, "ready", 1);
+    }
+
+    private static boolean isAsleep(Json database) {
+        return is(database, "stopped", 0);
+    }
+
+    /** The state stays creating during an import. */
+    private static boolean is(Json database, String state, int writers) {
+        return database.isNull("import")
+                ? database.text("state").equals(state)
+                : database.number("current_scale") == writers;
+    }
+}

@@ -51,6 +51,10 @@ final class BranchCommands {
         source.ifPresent(database -> HistoryRetention.requireKnown(call, database));
         Moment moment = Moment.of(call);
         Json body = SettingOptions.read(call).with("name", name.database()).with("from", from(call, parent, moment));
+        if (!call.has("--at")) {
+            // The server then avoids the state of a parent that is being migrated.
+            body.get("from").fields().remove("at");
+        }
         PostgresOptions.addTo(body, call, "--postgres");
         Optional<Json> existing = Optional.empty();
         Json made;

@@ -7,6 +7,7 @@ import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,6 +21,9 @@ final class EachAccess {
     static final Duration PAUSE = Duration.ofMillis(250);
 
     private static final Duration OUTAGE_LIMIT = Duration.ofMinutes(1);
+
+    /** A line needs some time from the server to the catalog. */
+    private static final Duration LOG_DELAY = Duration.ofSeconds(3);
 
     private static final int TOO_MANY_REQUESTS = 429;
 
@@ -110,6 +114,34 @@ final class EachAccess {
             }
             return Instant.parse(answer.json().items("rows").getFirst().text("now"));
         });
+    }
+
+    EachSessions sessions(DatabaseName name) {
+        return new EachSessions(call.api().get(name.path() + "/clients?limit=1").get("recent_logins"));
+    }
+
+    /**
+     * Returns the first line of the newest error in the database's log.
+     *
+     * @param since a time of the database's clock, or empty for the whole log
+     */
+    Optional<String> lastError(DatabaseName name, String since) {
+        long end = System.nanoTime() + LOG_DELAY.toNanos();
+        try {
+            while (true) {
+                Json page = call.api().get(Api.query(name.path() + "/logs", "since", since));
+                Optional<String> error = page.items("items").stream()
+                        .filter(line -> line.text("severity").equals("ERROR"))
+                        .max(Comparator.comparingDouble(line -> line.number("id")))
+                        .flatMap(line -> line.text("message").lines().findFirst());
+                if (error.isPresent() || !page.has("items") || call.isInterrupted() || System.nanoTime() - end > 0) {
+                    return error;
+                }
+                LockSupport.parkNanos(PAUSE.toNanos());
+            }
+        } catch (Failure e) {
+            return Optional.empty();
+        }
     }
 
     /** Does work that wakes a database, and then lets that sleep early if it was asleep before. */

@@ -3,6 +3,7 @@ package io.spg99.client;
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.transfer.TransferFailure;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
@@ -18,9 +19,15 @@ final class EachBranches {
 
     private record Made(TemporaryBranch branch, Json fields) {}
 
+    /** Runs on the branch of a rehearsal that has succeeded. */
+    interface Check {
+        EachResult apply(DatabaseName parent, DatabaseName branch, EachResult succeeded);
+    }
+
     private final Call call;
     private final EachAccess access;
     private final TemporaryBranch.Rights rights;
+    private final Check check;
 
     /** The branches that rehearsals are using now. */
     private int inUse;
@@ -32,7 +39,8 @@ final class EachBranches {
     private long freedAt = System.nanoTime();
 
     /** @throws Failure if the key could not create and delete a branch */
-    EachBranches(Call call, EachAccess access) {
+    EachBranches(Call call, EachAccess access, Check check) {
+        this.check = check;
         this.call = call;
         this.access = access;
         this.rights = TemporaryBranch.Rights.require(call.api(), "a rehearsal");
@@ -46,10 +54,18 @@ final class EachBranches {
      */
     EachResult rehearse(DatabaseName parent, Json fields, Json body, BiFunction<DatabaseName, Json, EachResult> work) {
         body.with("from", BranchCommands.from(call, parent, Moment.NOW)).with("size", fields.get("size"));
+        // A branch inherits the other settings that a statement can notice.
+        if (fields.isTrue("logical_replication")) {
+            body.with("logical_replication", true);
+        }
+        if (fields.isTrue("autoscale")) {
+            List.of("autoscale", "min_profile", "max_profile").forEach(field -> body.with(field, fields.get(field)));
+        }
         Made made = createWhenThereIsRoom(parent, body);
         TemporaryBranch branch = made.branch();
         try {
             EachResult result = work.apply(branch.name(), made.fields());
+            result = result.status() == Status.SUCCEEDED ? check.apply(parent, branch.name(), result) : result;
             boolean keeps = result.status() == Status.FAILED && call.has("--keep-failed") && askToKeep();
             return keeps ? keep(branch, result) : result;
         } finally {

@@ -1,7 +1,10 @@
 package io.spg99.client;
 
+import io.spg99.settings.Durations;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** {@code spg99 each}: its options, and which of them go together. {@link EachRollout} and {@link EachQuery} do the work. */
@@ -21,6 +24,7 @@ final class EachCommand {
             "--max-failures",
             "--state",
             "--retry",
+            "--allow-unconnected",
             "--env");
 
     private EachCommand() {}
@@ -32,6 +36,7 @@ final class EachCommand {
                         "Run a program, a query or an upgrade on many databases.",
                         EachCommand::run)
                 .option("--from FILE", "Take the databases from a file with one TENANT/DB on each line (-: stdin).")
+                .option("--include-expiring", "Let the pattern also match databases that expire, such as trials.")
                 .option("--sql QUERY", "Run this read-only query, and print the rows of all databases.")
                 .option("--upgrade-to VERSION", "Upgrade the databases to this major version of PostgreSQL.")
                 .option("--rehearse", "First run on a branch of each database, and change none if one fails.")
@@ -43,6 +48,8 @@ final class EachCommand {
                 .option("--check COMMAND", "A shell command that must succeed after each canary.")
                 .option("--parallel N", "How many databases run at a time (default: " + DEFAULT_PARALLEL + ").")
                 .option("--max-failures N", "Start no more runs after this many failures (default: 1).")
+                .option("--run-timeout DURATION", "End a run after this long. Its outcome is then unknown.")
+                .option("--allow-unconnected", "Accept a program that does not connect to its database.")
                 .option("--state FILE", "Record each run here, so that the same command can continue.")
                 .option("--retry", "Also repeat the runs whose outcome is unknown, or whose check has failed.")
                 .option("--env LIST", "Further variables that get the value of DATABASE_URL, with commas.")
@@ -85,6 +92,9 @@ final class EachCommand {
         requireIf(call, "--keep-failed", rehearses(call), "--rehearse");
         requireIf(call, "--check", number(call, "--canary", 0, 0) > 0, "--canary");
         requireIf(call, "--retry", call.has("--state"), "--state");
+        requireIf(call, "--include-expiring", !call.has("--from"), "a pattern");
+        requireIf(call, "--allow-unconnected", !call.program().isEmpty(), "a program");
+        requireIf(call, "--run-timeout", !call.program().isEmpty() || call.has("--check"), "a program");
         requireIf(call, "--postgres-build", call.has("--upgrade-to"), "--upgrade-to");
         requireIf(call, "--max-pause", call.has("--upgrade-to"), "--upgrade-to");
         if (call.output().format().equals("csv") && (!call.has("--sql") || call.has("--dry-run"))) {
@@ -108,6 +118,14 @@ final class EachCommand {
 
     static boolean rehearses(Call call) {
         return call.has("--rehearse") || call.has("--rehearse-only");
+    }
+
+    static Optional<Duration> runTimeout(Call call) {
+        return call.value("--run-timeout")
+                .map(text -> Durations.parse(text)
+                        .filter(limit -> limit.toSeconds() > 0)
+                        .orElseThrow(() -> Failure.wrongCall(
+                                "--run-timeout must be a duration of at least a second, such as 90s or 10m")));
     }
 
     static int parallel(Call call) {

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.client.each.ProgramInput;
 import io.spg99.client.each.UserProgram;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.TransferFailure;
@@ -8,26 +9,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Runs the user's programs for {@code spg99 each}: it gives them the variables of one database, and a log. */
-final class EachLauncher {
+final class EachLauncher implements AutoCloseable {
 
     /**
      * A run that needs no further request.
      *
      * @param log as the user would type it
+     * @param application the {@code application_name} that the program is given
+     * @param run gets a task that it calls several times a second while the program runs
      */
-    record Launch(Path log, Supplier<UserProgram.Exit> run) {}
+    record Launch(Path log, String application, Function<Runnable, UserProgram.Exit> run) {}
 
     private static final String REHEARSAL_OF = "SPG99_REHEARSAL_OF";
+
+    private static final List<String> JDBC_VARIABLES =
+            List.of("JDBC_DATABASE_URL", "FLYWAY_URL", "LIQUIBASE_COMMAND_URL");
 
     /** The last two would override the host. */
     private static final Set<String> NEVER_INHERITED = Set.of("SPG99_TOKEN", REHEARSAL_OF, "PGSERVICE", "PGHOSTADDR");
@@ -40,6 +47,8 @@ final class EachLauncher {
     private final Progress progress;
     private final EachAccess access;
     private final List<String> urlVariables;
+    private final EachTrust trust;
+    private final Optional<Duration> limit;
 
     /** The login of each tenant, by its name. */
     private final Map<String, Dsn> tenants = new ConcurrentHashMap<>();
@@ -54,6 +63,8 @@ final class EachLauncher {
         this.call = call;
         this.progress = progress;
         this.access = access;
+        this.trust = new EachTrust(call, access);
+        this.limit = EachCommand.runTimeout(call);
         this.urlVariables = Stream.concat(
                         Stream.of("DATABASE_URL"),
                         call.value("--env").stream().flatMap(list -> Stream.of(list.split(",", -1))))
@@ -61,7 +72,7 @@ final class EachLauncher {
                 .toList();
         // The message leaves the value out, because NAME=VALUE can have a password.
         if (!urlVariables.stream().allMatch(name -> name.matches("[A-Za-z_]\\w*"))) {
-            throw Failure.wrongCall("--env takes only names of variables, such as FLYWAY_URL");
+            throw Failure.wrongCall("--env takes only names of variables, such as DIRECT_URL");
         }
     }
 
@@ -93,8 +104,11 @@ final class EachLauncher {
         if (state.isPresent()) {
             return Path.of(state.get().replaceFirst("(?<=[^/])\\.jsonl?$", "") + ".logs");
         }
-        String temporary = call.caller().variable("TMPDIR").orElse(System.getProperty("java.io.tmpdir"));
-        return Files.createTempDirectory(call.caller().directory().resolve(temporary), "spg99-each-");
+        return Files.createTempDirectory(temporaryDirectory(call.caller()), "spg99-each-");
+    }
+
+    static Path temporaryDirectory(Caller caller) {
+        return caller.directory().resolve(caller.variable("TMPDIR").orElse(System.getProperty("java.io.tmpdir")));
     }
 
     synchronized Optional<Path> logs() {
@@ -102,7 +116,7 @@ final class EachLauncher {
     }
 
     /** @param target the original itself, or the branch of its rehearsal */
-    Launch prepare(UserProgram program, DatabaseName original, DatabaseName target) {
+    Launch prepare(UserProgram program, ProgramInput input, DatabaseName original, DatabaseName target) {
         boolean rehearses = !target.equals(original);
         Dsn dsn = access.dsn(target);
         Dsn ofTenant = tenants.computeIfAbsent(
@@ -114,32 +128,63 @@ final class EachLauncher {
         }
         Map<String, String> environment = variables(target, dsn);
         inherit(environment, logins);
-        // With this name, the wake of a rehearsal's branch comes after those of customers.
-        environment.putIfAbsent("PGAPPNAME", "spg99 each");
         if (rehearses) {
             environment.put(REHEARSAL_OF, original.toString());
         }
         Path log = log(original, rehearses ? ".rehearsal.log" : ".log");
         Path file = call.caller().directory().resolve(log);
-        return new Launch(log, () -> program.run(environment, logins.passwords(), file, call::isInterrupted));
+        return new Launch(log, application(), meanwhile -> {
+            long began = System.nanoTime();
+            return program.run(environment, logins.passwords(), file, input, () -> {
+                meanwhile.run();
+                return reasonToStop(Duration.ofNanos(System.nanoTime() - began));
+            });
+        });
+    }
+
+    private String application() {
+        return call.caller().variable("PGAPPNAME").orElse(EachSessions.APPLICATION);
+    }
+
+    private Optional<String> reasonToStop(Duration elapsed) {
+        if (call.isInterrupted()) {
+            return Optional.of("the command was interrupted");
+        }
+        return limit.filter(most -> elapsed.compareTo(most) > 0)
+                .map(most -> "--run-timeout has ended the program after " + Progress.time(most));
     }
 
     private Map<String, String> variables(DatabaseName name, Dsn dsn) {
         Map<String, String> environment = new HashMap<>();
         dsn.variables().map(pair -> pair.split("=", 2)).forEach(pair -> environment.put(pair[0], pair[1]));
-        EachVerification.of(call.caller()).ifPresent(wanted -> environment.put("PGSSLMODE", wanted.mode()));
-        String url = verifying(dsn.uri(), "");
+        EachTrust.Authorities authorities = trust.authorities();
+        environment.put(EachTrust.NODE_VARIABLE, authorities.forNode().toString());
+        // With a server name for the platform's certificate, other clients get that of the operator.
+        Optional<String> platformCa = Optional.of(authorities.platform().toString())
+                .filter(any -> dsn.serverName().isEmpty()
+                        && call.caller().variable("PGSSLROOTCERT").isEmpty());
+        platformCa.ifPresent(file -> environment.put("PGSSLROOTCERT", file));
+        Optional<EachVerification> wanted = EachVerification.of(call.caller())
+                .map(asked -> new EachVerification(asked.mode(), asked.roots().or(() -> platformCa)));
+        wanted.ifPresent(asked -> environment.put("PGSSLMODE", asked.mode()));
+        // SQLAlchemy knows only this scheme. With uselibpqcompat, node-postgres would not check the certificate.
+        String plain = dsn.uri().replaceFirst("^postgres:", "postgresql:").replaceFirst("\\?.*", "?sslmode=require");
+        String url = wanted.map(asked -> asked.inUrl(plain, "")).orElse(plain);
         urlVariables.forEach(variable -> environment.put(variable, url));
-        environment.put(
-                "JDBC_DATABASE_URL", verifying(dsn.jdbc(), "&sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory"));
+        // Without a version, PgJDBC sends the application's name only after the login.
+        String named = dsn.jdbc() + "&assumeMinServerVersion=17&ApplicationName=" + Api.encode(application());
+        String jdbc = wanted.or(() -> platformCa.map(file -> new EachVerification("verify-ca", platformCa)))
+                .map(asked -> asked.inUrl(named, "&sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory"))
+                .orElse(named);
+        JDBC_VARIABLES.forEach(variable -> environment.putIfAbsent(variable, jdbc));
+        environment.put("PGAPPNAME", application());
         environment.put("SPG99_DATABASE", name.toString());
         return environment;
     }
 
-    private String verifying(String url, String forSystemRoots) {
-        return EachVerification.of(call.caller())
-                .map(wanted -> wanted.inUrl(url, forSystemRoots))
-                .orElse(url);
+    @Override
+    public void close() {
+        trust.close();
     }
 
     /** Adds the caller's variables. A tool that got a fixed login would change the same database in every run. */

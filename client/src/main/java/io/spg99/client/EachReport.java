@@ -19,6 +19,9 @@ final class EachReport {
     /** Marks a result that comes from the state file. */
     static final String EARLIER = "earlier";
 
+    /** The field that says from which state new branches of a template are made. */
+    static final String POINT_NOTE = "new_branches";
+
     private static final int SLOWEST = 3;
 
     /** Further databases of a group get no lines of their own, unless they have a command to show. */
@@ -78,6 +81,7 @@ final class EachReport {
         if (call.output().isTable()) {
             List<String> lines = new ArrayList<>(List.of("Databases: " + counts(all)));
             lines.addAll(failures(call, all));
+            lines.addAll(skipped(all));
             lines.addAll(notes(all.stream().filter(result -> !isEarlier(result)).toList()));
             write(call, lines);
             return;
@@ -94,6 +98,31 @@ final class EachReport {
     private static void write(Call call, List<String> lines) {
         lines.forEach(line -> call.caller().out().println(Cells.message(line)));
         call.caller().out().flush();
+    }
+
+    private static List<String> skipped(List<EachResult> results) {
+        Map<String, List<String>> names = new LinkedHashMap<>();
+        results.stream()
+                .filter(result -> result.status() == Status.SKIPPED)
+                .forEach(result -> names.computeIfAbsent(result.details().text("reason"), any -> new ArrayList<>())
+                        .add(result.database().name().toString()));
+        return names.entrySet().stream()
+                .map(group -> "Skipped %s: %s.".formatted(group.getKey(), Cells.some(group.getValue())))
+                .toList();
+    }
+
+    /** The arguments of a tool are often the same in every release, so the state file cannot notice a new migration. */
+    static void sayWhatWasNotRepeated(Call call, List<EachResult> all, boolean nothingRuns) {
+        long done = all.stream()
+                .filter(result -> result.status() == Status.SUCCEEDED && isEarlier(result))
+                .count();
+        if (done > 0 && !call.program().isEmpty()) {
+            call.say("%s: %s records a success for %s. A new migration needs a new state file."
+                    .formatted(
+                            nothingRuns ? "Nothing was run" : "The command continues",
+                            call.required("--state"),
+                            Plural.of(done, "database")));
+        }
     }
 
     private static boolean isEarlier(EachResult result) {
@@ -153,6 +182,9 @@ final class EachReport {
             if (i < DETAILED || !commands.isEmpty()) {
                 lines.add("  " + name + (details.has("log") ? "  " + details.text("log") : ""));
                 commands.forEach(command -> lines.add("    " + command));
+                if (details.has(POINT_NOTE)) {
+                    lines.add("    " + details.text(POINT_NOTE));
+                }
             } else {
                 others.add(name);
             }

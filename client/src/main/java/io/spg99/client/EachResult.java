@@ -22,6 +22,8 @@ record EachResult(Selected database, Status status, Json details) {
         /** The run has begun, and its end is not known. */
         UNKNOWN("with an unknown outcome"),
         DELETED("deleted meanwhile"),
+        /** The pattern matches its name, but leaves such databases out. */
+        SKIPPED("skipped"),
         NOT_RUN("not run");
 
         /** What follows a number in the summary. */
@@ -83,7 +85,7 @@ record EachResult(Selected database, Status status, Json details) {
 
     /** Whether nothing is left to do for the database. */
     boolean isDone() {
-        return status == Status.SUCCEEDED || status == Status.DELETED;
+        return status == Status.SUCCEEDED || status == Status.DELETED || status == Status.SKIPPED;
     }
 
     /** Whether the run itself has succeeded, whatever its check says. */

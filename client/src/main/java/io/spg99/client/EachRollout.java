@@ -2,12 +2,16 @@ package io.spg99.client;
 
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
+import io.spg99.client.each.ProgramInput;
 import io.spg99.client.each.UserProgram;
 import io.spg99.client.transfer.AtExit;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.settings.Plural;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,8 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Takes a task of {@code spg99 each} through its stages: the rehearsal, the canaries, the rest, and the same for the
@@ -37,6 +43,7 @@ final class EachRollout {
     private final Progress progress;
     private final EachAccess access;
     private final EachLauncher launcher;
+    private final ProgramInput input;
     private final EachTask task;
     private final Optional<UserProgram> check;
     private final EachSelection selection;
@@ -47,6 +54,9 @@ final class EachRollout {
 
     private final Map<String, EachResult> rehearsals = new HashMap<>();
 
+    /** The IDs of the databases whose rehearsals are checked in their place, because no canary follows. */
+    private Set<String> checkedBranches = Set.of();
+
     private int canariesLeft;
     private int failuresLeft;
 
@@ -55,12 +65,27 @@ final class EachRollout {
         this.progress = ImportCommand.progress(call.caller());
         this.access = new EachAccess(call, progress);
         this.launcher = new EachLauncher(call, progress, access);
-        this.task = call.has("--upgrade-to") ? new EachUpgrade(call, access) : new EachProgram(call, access, launcher);
-        this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
+        this.input = new ProgramInput(
+                standardInput(call.caller()), EachLauncher.temporaryDirectory(call.caller()), ProgramInput.PATIENCE);
         this.selection = new EachSelection(call);
+        this.task = call.has("--upgrade-to")
+                ? new EachUpgrade(call, access)
+                : new EachProgram(call, progress, access, launcher, input, selection::isTemplate);
+        this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
         this.parallel = EachCommand.parallel(call);
         this.canariesLeft = EachCommand.number(call, "--canary", 0, 0);
         this.failuresLeft = EachCommand.number(call, "--max-failures", 1, 1);
+    }
+
+    /** A terminal is no input for programs. If the caller has closed the input, a file of Java has taken its place. */
+    private static InputStream standardInput(Caller caller) {
+        try {
+            Path file = Files.readSymbolicLink(Path.of("/proc/self/fd/0"));
+            boolean none = file.toString().matches("/dev/(pts/|tty|console).*|.*/lib/modules");
+            return none && caller.in().equals(System.in) ? InputStream.nullInputStream() : caller.in();
+        } catch (IOException e) {
+            return caller.terminal().isPresent() ? InputStream.nullInputStream() : caller.in();
+        }
     }
 
     static void run(Call call) throws IOException {
@@ -74,11 +99,17 @@ final class EachRollout {
         List<Selected> selected = selection.select();
         selection.remindOfTemplates(selected);
         List<Selected> pending = admit(selected, state);
-        Optional<EachBranches> branches =
-                EachCommand.rehearses(call) ? Optional.of(new EachBranches(call, access)) : Optional.empty();
+        Optional<EachBranches> branches = EachCommand.rehearses(call)
+                ? Optional.of(new EachBranches(call, access, this::checkBranch))
+                : Optional.empty();
         if (call.has("--dry-run")) {
             EachReport.printPlan(call, List.copyOf(results.values()), pending);
             return;
+        }
+        EachReport.sayWhatWasNotRepeated(call, List.copyOf(results.values()), pending.isEmpty());
+        if (call.has("--rehearse-only")) {
+            checkedBranches =
+                    pending.stream().limit(canariesLeft).map(Selected::id).collect(Collectors.toSet());
         }
         if (!pending.isEmpty()) {
             String databases = Plural.of(pending.size(), "database") + " on " + call.serverUrl();
@@ -91,7 +122,8 @@ final class EachRollout {
                     .join();
         });
         try (onSignal) {
-            try {
+            try (launcher;
+                    input) {
                 report(runAll(pending, branches, state));
             } finally {
                 reported.complete(true);
@@ -106,12 +138,18 @@ final class EachRollout {
             EachResult before = task.reconcile(state.earlier(database)
                     .map(earlier -> earlier.with(EachReport.EARLIER, true))
                     .orElseGet(() -> EachResult.of(database, Status.NOT_RUN)));
+            // A database that was skipped may have lost its expiry since.
+            results.computeIfPresent(database.id(), (id, known) -> known.status() == Status.SKIPPED ? null : known);
             if (results.putIfAbsent(database.id(), before) == null
                     && before.status() != Status.SUCCEEDED
                     && (before.status() != Status.UNKNOWN || call.has("--retry"))) {
                 pending.add(database);
             }
         }
+        selection
+                .skipped()
+                .forEach((database, reason) -> results.putIfAbsent(
+                        database.id(), EachResult.of(database, Status.SKIPPED).with("reason", reason)));
         return pending;
     }
 
@@ -158,25 +196,14 @@ final class EachRollout {
         }
         EachStage stage = new EachStage(call, progress, "Rehearsing", databases.size(), Integer.MAX_VALUE);
         try (stage) {
-            int alone = 0;
-            while (alone < databases.size() && !task.isTrusted() && stage.goesOn() && !neverConnected(stage)) {
-                stage.run(List.of(databases.get(alone++)), 1, database -> rehearse(database, branches));
-            }
-            if (!neverConnected(stage)) {
-                stage.run(
-                        databases.subList(alone, databases.size()), parallel, database -> rehearse(database, branches));
-            }
+            stage.run(databases, parallel, task::isTrusted, database -> rehearse(database, branches));
         } finally {
             stage.results().forEach(result -> rehearsals.put(result.database().id(), result));
             EachReport.printRehearsals(call, rehearsalsOf(databases));
             branches.sayIfSomeWereNotKept();
         }
         List<EachResult> all = rehearsalsOf(databases);
-        if (neverConnected(stage)) {
-            throw Failure.failed("the program has not connected to the branch of its first rehearsal. If it ignores"
-                    + " DATABASE_URL and PGHOST, it may have changed another database: check that, and make it use"
-                    + " these variables");
-        }
+        stage.requireConnections();
         if (!all.stream().allMatch(EachResult::isDone)) {
             long failed = all.stream().filter(EachResult::hasFailed).count();
             throw EachResult.failure(
@@ -196,8 +223,16 @@ final class EachRollout {
         return access.ifExists(database, (name, fields) -> task.rehearse(database, name, fields, branches));
     }
 
-    private static boolean neverConnected(EachStage stage) {
-        return stage.results().stream().anyMatch(result -> result.details().has(EachTask.NEVER_CONNECTED));
+    private EachResult checkBranch(DatabaseName original, DatabaseName branch, EachResult succeeded) {
+        if (check.isEmpty() || !checkedBranches.contains(succeeded.database().id())) {
+            return succeeded;
+        }
+        EachResult checked = check(check.get(), original, branch, succeeded);
+        return checked.isDone()
+                ? checked
+                : checked.ended(
+                        Status.FAILED,
+                        "its check has failed: " + checked.details().text("error"));
     }
 
     /** Runs the canaries and then the rest, and returns whether further databases may follow. */
@@ -234,6 +269,7 @@ final class EachRollout {
             stage.run(
                     databases,
                     canaries ? 1 : parallel,
+                    task::isTrusted,
                     database -> access.ifExists(
                             database,
                             (name, fields) -> access.waking(
@@ -243,6 +279,7 @@ final class EachRollout {
                     .filter(result -> result.status() != Status.NOT_RUN)
                     .forEach(result -> results.put(result.database().id(), result));
         }
+        stage.requireConnections();
         return stage.goesOn();
     }
 
@@ -254,7 +291,7 @@ final class EachRollout {
             result = task.run(database, name, fields, begun -> begin(begun, state));
         }
         if (result.status() == Status.SUCCEEDED && isCanary && check.isPresent()) {
-            result = check(check.get(), name, record(result.ended(Status.UNCHECKED, ""), state));
+            result = check(check.get(), name, name, record(result.ended(Status.UNCHECKED, ""), state));
         }
         // A failure before the run has changed nothing, so what the file says of an earlier run still holds.
         boolean hasRun = result.status() != Status.FAILED || result.details().has("started_at");
@@ -274,10 +311,10 @@ final class EachRollout {
         return result;
     }
 
-    private EachResult check(UserProgram command, DatabaseName name, EachResult unchecked) {
+    private EachResult check(UserProgram command, DatabaseName original, DatabaseName target, EachResult unchecked) {
         try {
-            EachLauncher.Launch launch = launcher.prepare(command, name, name);
-            UserProgram.Exit exit = launch.run().get();
+            EachLauncher.Launch launch = launcher.prepare(command, ProgramInput.none(), original, target);
+            UserProgram.Exit exit = launch.run().apply(() -> {});
             return exit.end() == UserProgram.End.SUCCEEDED
                     ? unchecked.ended(Status.SUCCEEDED, "")
                     : unchecked.with("log", launch.log().toString()).ended(Status.UNCHECKED, exit.error());
@@ -311,8 +348,11 @@ final class EachRollout {
             boolean onlyUnknown = call.has("--state")
                     && all.stream().allMatch(result -> result.isDone() || result.status() == Status.UNKNOWN);
             String advice = onlyUnknown ? "--retry runs them again" : next;
+            long meant = all.stream()
+                    .filter(result -> result.status() != Status.SKIPPED)
+                    .count();
             throw EachResult.failure(
-                    all, "%d of %s did not succeed; %s".formatted(open, Plural.of(all.size(), "database"), advice));
+                    all, "%d of %s did not succeed; %s".formatted(open, Plural.of(meant, "database"), advice));
         }
     }
 }

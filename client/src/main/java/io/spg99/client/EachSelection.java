@@ -3,14 +3,17 @@ package io.spg99.client;
 import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,6 +44,12 @@ final class EachSelection {
     /** The names of the databases that the last listing has seen, by ID. */
     private final Map<String, DatabaseName> listed = new HashMap<>();
 
+    /** The IDs of the listed databases that have branches. */
+    private final Set<String> parents = ConcurrentHashMap.newKeySet();
+
+    /** What the pattern has matched and left out, with the reasons. */
+    private final Map<Selected, String> skipped = new LinkedHashMap<>();
+
     EachSelection(Call call) {
         this.call = call;
     }
@@ -54,9 +63,11 @@ final class EachSelection {
         if (call.has("--from")) {
             return fromFile(call.required("--from"));
         }
-        Map<String, List<String>> skipped = new TreeMap<>();
-        List<Selected> found = match(skipped);
-        skipped.forEach((reason, names) -> call.say("The pattern skips %s: %s.".formatted(reason, Cells.some(names))));
+        List<Selected> found = match();
+        Map<String, List<String>> names = new TreeMap<>();
+        skipped.forEach((database, reason) -> names.computeIfAbsent(reason, any -> new ArrayList<>())
+                .add(database.name().toString()));
+        names.forEach((reason, some) -> call.say("The pattern skips %s: %s.".formatted(reason, Cells.some(some))));
         if (found.isEmpty()) {
             throw Failure.failed("no database on %s matches '%s'".formatted(call.serverUrl(), call.argument(0)));
         }
@@ -65,45 +76,54 @@ final class EachSelection {
 
     /** Returns what the pattern matches now. A file names no further databases. */
     List<Selected> selectAgain() {
-        return call.has("--from") ? List.of() : match(new HashMap<>());
+        return call.has("--from") ? List.of() : match();
+    }
+
+    /** Returns what the last listing has left out, with words such as "the unfinished imports". */
+    Map<Selected, String> skipped() {
+        return Collections.unmodifiableMap(skipped);
+    }
+
+    /** A template has no branch before its first customer signs up. */
+    boolean isTemplate(Selected database) {
+        return parents.contains(database.id())
+                || database.name().database().toLowerCase(Locale.ROOT).contains("template");
     }
 
     /** A template that keeps its old schema gives it to every new customer. */
     void remindOfTemplates(List<Selected> selected) {
         Set<String> ids = selected.stream().map(Selected::id).collect(Collectors.toSet());
-        List<String> parents = selected.stream()
+        List<String> missing = selected.stream()
                 .map(Selected::parentId)
                 .filter(parent -> listed.containsKey(parent) && !ids.contains(parent))
                 .map(parent -> String.valueOf(listed.get(parent)))
                 .distinct()
                 .toList();
-        if (!parents.isEmpty()) {
+        if (!missing.isEmpty()) {
             call.say("The selection has branches of %s, but not that parent, so new branches will lack any change."
-                    .formatted(Cells.some(parents)));
+                    .formatted(Cells.some(missing)));
         }
     }
 
     /** Parents come last, so a template is no canary, and its new copies get the change from the next listing. */
-    private List<Selected> match(Map<String, List<String>> skipped) {
+    private List<Selected> match() {
+        skipped.clear();
         DatabaseName pattern = pattern(call.argument(0));
         Pattern names = glob(pattern.database());
         List<Selected> found = new ArrayList<>();
         for (String tenant : tenants(pattern.tenant())) {
             list(tenant, database -> {
                 Selected selected = Selected.of(database);
-                if (names.matcher(selected.name().database()).matches()) {
-                    Optional.of(database)
-                            .filter(any -> hasWildcard(pattern.database()))
-                            .flatMap(EachSelection::whySkipped)
-                            .ifPresentOrElse(
-                                    reason -> skipped.computeIfAbsent(reason, any -> new ArrayList<>())
-                                            .add(selected.name().toString()),
-                                    () -> found.add(selected));
+                boolean byWildcard = hasWildcard(pattern.database());
+                if (names.matcher(selected.name().database()).matches() && !(byWildcard && isTemporary(database))) {
+                    whySkipped(database)
+                            .filter(any -> byWildcard)
+                            .ifPresentOrElse(reason -> skipped.put(selected, reason), () -> found.add(selected));
                 }
             });
         }
-        Set<String> parents = found.stream().map(Selected::parentId).collect(Collectors.toSet());
-        found.sort(Comparator.comparing((Selected one) -> parents.contains(one.id()))
+        Set<String> last = found.stream().map(Selected::parentId).collect(Collectors.toSet());
+        found.sort(Comparator.comparing((Selected one) -> last.contains(one.id()))
                 .thenComparing(one -> one.name().toString()));
         return found;
     }
@@ -125,11 +145,17 @@ final class EachSelection {
         return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"));
     }
 
-    private static Optional<String> whySkipped(Json database) {
+    /** Whether it is a {@link TemporaryBranch}, which is no customer's database. */
+    private static boolean isTemporary(Json database) {
+        return !database.isNull("expires_at") && database.text("name").matches(".*_(rehearsal|export)_\\p{XDigit}{8}");
+    }
+
+    private Optional<String> whySkipped(Json database) {
         if (database.text("name").matches("postgres|template1")) {
             return Optional.of("the maintenance databases");
         }
-        if (!database.isNull("expires_at")) {
+        // A protected database does not expire, whatever its date says.
+        if (!database.isNull("expires_at") && !database.isTrue("protected") && !call.has("--include-expiring")) {
             return Optional.of("the databases that expire");
         }
         return database.isNull("import") ? Optional.empty() : Optional.of("the unfinished imports");
@@ -152,6 +178,9 @@ final class EachSelection {
         call.api().forEach(Api.path("v2", "tenants", tenant, "dbs"), database -> {
             if (!database.text("state").equals("deleting")) {
                 listed.put(database.text("id"), Selected.of(database).name());
+                if (!isTemporary(database)) {
+                    parents.add(database.text("parent_id"));
+                }
                 action.accept(database);
             }
         });

@@ -7,9 +7,12 @@ import io.spg99.client.transfer.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -19,6 +22,16 @@ final class EachStage implements AutoCloseable {
     /** One database can be unavailable by itself. With more, each further one would only wait in vain too. */
     private static final int MAX_PLATFORM_FAILURES = 3;
 
+    /** The progress names the runs that have taken this long. */
+    private static final Duration SLOW = Duration.ofSeconds(10);
+
+    private static final int MOST_NAMED = 3;
+
+    /** A program that can log in nowhere may be failing in a database of its own settings. */
+    private static final int MAX_WITHOUT_LOGIN = 3;
+
+    private static final long TRUST_POLL_MILLIS = 100;
+
     private final Call call;
     private final int total;
     private final int maxFailures;
@@ -27,6 +40,11 @@ final class EachStage implements AutoCloseable {
     private final List<EachResult> results = new ArrayList<>();
     private int failures;
     private int platformFailures;
+    private int withoutLogin;
+    private boolean neverConnected;
+
+    /** The {@link System#nanoTime} at which each running work began, the oldest first. */
+    private final Map<Selected, Long> running = new LinkedHashMap<>();
 
     /** The {@link System#nanoTime} of the last result. */
     private long lastEnd;
@@ -42,7 +60,23 @@ final class EachStage implements AutoCloseable {
     }
 
     private synchronized String state(Duration elapsed) {
-        return state(results.size(), failures, total, elapsed, Duration.ofNanos(System.nanoTime() - lastEnd));
+        long now = System.nanoTime();
+        Map<String, Duration> times = new LinkedHashMap<>();
+        running.forEach((database, began) -> times.put(database.name().toString(), Duration.ofNanos(now - began)));
+        return state(results.size(), failures, total, elapsed, Duration.ofNanos(now - lastEnd)) + slow(times);
+    }
+
+    /** @param running how long each database has been running, the longest first */
+    static String slow(Map<String, Duration> running) {
+        List<String> slow = running.entrySet().stream()
+                .filter(run -> run.getValue().compareTo(SLOW) >= 0)
+                .map(run -> "%s (%s)".formatted(run.getKey(), Progress.time(run.getValue())))
+                .toList();
+        int named = Math.min(slow.size(), MOST_NAMED);
+        return slow.isEmpty()
+                ? ""
+                : "; still running: " + String.join(", ", slow.subList(0, named))
+                        + (named < slow.size() ? " and %d more".formatted(slow.size() - named) : "");
     }
 
     /** The estimate comes from the time until the last result, and counts down from then on. */
@@ -62,10 +96,17 @@ final class EachStage implements AutoCloseable {
 
     /** Returns when all work that it has begun has ended. A {@link Failure} of the work is its database's result. */
     void run(List<Selected> databases, int parallel, Function<Selected, EachResult> work) {
+        run(databases, parallel, () -> true, work);
+    }
+
+    /** @param isTrusted until it holds, only one database runs at a time */
+    void run(List<Selected> databases, int parallel, BooleanSupplier isTrusted, Function<Selected, EachResult> work) {
         Iterator<Selected> queue = databases.iterator();
         List<Background<Boolean>> workers = IntStream.range(0, Math.min(parallel, databases.size()))
                 .mapToObj(worker -> new Background<>("cannot run", () -> {
-                    for (Optional<Selected> next = take(queue); next.isPresent(); next = take(queue)) {
+                    for (Optional<Selected> next = take(queue, isTrusted);
+                            next.isPresent();
+                            next = take(queue, isTrusted)) {
                         runOne(next.get(), work);
                     }
                     return true;
@@ -78,8 +119,23 @@ final class EachStage implements AutoCloseable {
         }
     }
 
-    private synchronized Optional<Selected> take(Iterator<Selected> queue) {
-        return goesOn() && queue.hasNext() ? Optional.of(queue.next()) : Optional.empty();
+    private synchronized Optional<Selected> take(Iterator<Selected> queue, BooleanSupplier isTrusted) {
+        try {
+            while (goesOn() && queue.hasNext() && !running.isEmpty() && !isTrusted.getAsBoolean()) {
+                wait(TRUST_POLL_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        }
+        Optional<Selected> next = goesOn() && queue.hasNext() ? Optional.of(queue.next()) : Optional.empty();
+        next.ifPresent(database -> running.put(database, System.nanoTime()));
+        return next;
+    }
+
+    private synchronized void leave(Selected database) {
+        running.remove(database);
+        notifyAll();
     }
 
     private void runOne(Selected database, Function<Selected, EachResult> work) {
@@ -92,6 +148,8 @@ final class EachStage implements AutoCloseable {
                     e.isTemporary() || e.exitCode() == Failure.NOT_ALLOWED);
         } catch (RuntimeException e) {
             breakWith(e);
+        } finally {
+            leave(database);
         }
     }
 
@@ -100,6 +158,22 @@ final class EachStage implements AutoCloseable {
         lastEnd = System.nanoTime();
         failures += result.hasFailed() ? 1 : 0;
         platformFailures += ofPlatform ? 1 : 0;
+        withoutLogin += result.details().isTrue(EachTask.NO_LOGIN) ? 1 : 0;
+        neverConnected |= result.details().isTrue(EachTask.NEVER_CONNECTED);
+    }
+
+    /** @throws Failure if the stage has ended because the program does not use the databases that it is given */
+    synchronized void requireConnections() {
+        if (neverConnected) {
+            throw Failure.failed("the program has reported a success without connecting to its database. If it ignores"
+                    + " DATABASE_URL and PGHOST, it may have changed another database: check that, and make it use"
+                    + " these variables. If it need not connect, add --allow-unconnected");
+        }
+        if (withoutLogin >= MAX_WITHOUT_LOGIN) {
+            throw Failure.failed(
+                    "the program has failed %d times without logging in. Mend its error, and check that it uses DATABASE_URL or PGHOST"
+                            .formatted(withoutLogin));
+        }
     }
 
     private synchronized void breakWith(RuntimeException cause) {
@@ -113,6 +187,8 @@ final class EachStage implements AutoCloseable {
     synchronized boolean goesOn() {
         return failures < maxFailures
                 && platformFailures < MAX_PLATFORM_FAILURES
+                && withoutLogin < MAX_WITHOUT_LOGIN
+                && !neverConnected
                 && broken.isEmpty()
                 && !call.isInterrupted();
     }

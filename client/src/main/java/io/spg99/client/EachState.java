@@ -74,7 +74,7 @@ final class EachState implements Closeable {
     }
 
     /**
-     * Locks and reads the file, if the call names one. A dry run creates none.
+     * Locks and reads the file, if the call names one. A dry run creates none, and can read one that is in use.
      *
      * @param command its words, of which only the first is stored
      * @throws Failure if the file is in use, belongs to another command, or is something else
@@ -87,7 +87,11 @@ final class EachState implements Closeable {
         }
         EachState state = new EachState(name, command, Optional.of(openOrCreate(path, name)));
         try {
-            state.lockAndRead(state.file.orElseThrow());
+            RandomAccessFile opened = state.file.orElseThrow();
+            if (!call.has("--dry-run") && !tryLock(opened)) {
+                throw Failure.failed("another 'spg99 each' is using " + name);
+            }
+            state.read(opened);
             return state;
         } catch (IOException | Failure e) {
             state.close();
@@ -112,10 +116,7 @@ final class EachState implements Closeable {
         }
     }
 
-    private void lockAndRead(RandomAccessFile opened) throws IOException {
-        if (!tryLock(opened)) {
-            throw Failure.failed("another 'spg99 each' is using " + name);
-        }
+    private void read(RandomAccessFile opened) throws IOException {
         if (opened.length() > MAX_BYTES) {
             throw foreign();
         }

@@ -6,8 +6,11 @@ import java.util.function.Consumer;
 /** The change that {@code spg99 each} makes to one database. It throws a {@link Failure} only before that has begun. */
 interface EachTask {
 
-    /** Marks a rehearsal whose program has not connected to its branch. */
+    /** Marks a run whose program has reported a success, although it has not connected to its database. */
     String NEVER_CONNECTED = "never_connected";
+
+    /** Marks a run whose program has failed before any program has logged in. */
+    String NO_LOGIN = "no_login";
 
     /** Returns the words by which the state file knows the command. Only the first is sure to have no password. */
     Json identity();
@@ -15,7 +18,7 @@ interface EachTask {
     /** @param databases such as "50 databases on https://…" */
     String question(String databases);
 
-    /** Whether it is known that the task uses the database that it is given. Until then, rehearsals run alone. */
+    /** Whether it is known that the task uses the database that it is given. Until then, each run is alone. */
     boolean isTrusted();
 
     /** Corrects what the state file says about a database by what its listing shows, such as a restore. */

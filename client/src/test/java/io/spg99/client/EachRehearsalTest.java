@@ -88,14 +88,20 @@ class EachRehearsalTest extends EachFixture {
                 "a login of the tenant: DB_SECRET, DIRECT_URL.");
 
         String branch = shop.branches.getFirst().text("name");
-        String url = "postgres://tnt_a:branch%2Fpassword@127.0.0.1:1/" + branch + "?sslmode=require";
+        String authority = shop.lines("env.branch").stream()
+                .filter(line -> line.startsWith("PGSSLROOTCERT="))
+                .findFirst()
+                .orElseThrow()
+                .replace("PGSSLROOTCERT=", "");
+        String url = "postgresql://tnt_a:branch%2Fpassword@127.0.0.1:1/" + branch + "?sslmode=require";
         assertTrue(shop.lines("env.branch")
                 .containsAll(List.of(
                         "DATABASE_URL=" + url,
                         "FIRST_URL=" + url,
                         "SECOND_URL=" + url,
                         "JDBC_DATABASE_URL=jdbc:postgresql://127.0.0.1:1/" + branch
-                                + "?user=tnt_a&password=branch%2Fpassword&sslmode=require",
+                                + "?user=tnt_a&password=branch%2Fpassword&sslmode=verify-ca&sslrootcert=" + authority
+                                + "&assumeMinServerVersion=17&ApplicationName=spg99%20each",
                         "PGHOST=127.0.0.1",
                         "PGAPPNAME=spg99 each",
                         "PGPORT=1",
@@ -117,14 +123,17 @@ class EachRehearsalTest extends EachFixture {
         String script = "printf '%s\\n' $PGSSLMODE \"$DATABASE_URL\" \"$OTHER\" \"$JDBC_DATABASE_URL\" >tls";
         expect(0, shop.each("shop/a --env OTHER", script));
         return shop.lines("tls").stream()
-                .map(line -> line.replaceFirst(".*[?&]sslmode=", ""))
+                .map(line -> line.replaceFirst(".*[?&]sslmode=", "")
+                        .replaceFirst("&assumeMin.*", "")
+                        .replaceFirst("=/.*/spg99-ca-.*", "=platform"))
                 .toList();
     }
 
     @Test
     void theUrlsVerifyTheGatewayAsTheCallersVariablesDo() throws IOException {
         shop.environment.put("PGSSLMODE", "verify-ca");
-        assertEquals(List.of("verify-ca", "verify-ca", "verify-ca", "verify-ca"), tlsOfARun());
+        String withPlatform = "verify-ca&sslrootcert=platform";
+        assertEquals(List.of("verify-ca", withPlatform, withPlatform, withPlatform), tlsOfARun());
 
         shop.environment.put("PGSSLMODE", "verify-full");
         shop.environment.put("PGSSLROOTCERT", "/our certs/a&b.pem");
@@ -225,7 +234,7 @@ class EachRehearsalTest extends EachFixture {
 
         expect(
                 1,
-                shop.each("shop/* --rehearse --keep-failed --timeout 0s", "false"),
+                shop.each("shop/* --rehearse --keep-failed --parallel 1 --timeout 0s", "false"),
                 "Rehearsals: 1 failed, 3 not run.",
                 "opens its branch until",
                 "the plan allows 5 databases");

@@ -218,7 +218,7 @@ class EachRolloutTest extends EachFixture {
                 .toFile()
                 .setExecutable(true);
 
-        expect(0, shop.run("each", "shop/a", "-y", "--", "./psql"));
+        expect(0, shop.run("each", "shop/a", "-y", "--allow-unconnected", "--", "./psql"));
     }
 
     @Test

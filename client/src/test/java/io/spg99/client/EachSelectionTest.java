@@ -21,6 +21,7 @@ class EachSelectionTest extends EachFixture {
     private List<String> planned(String selection) {
         Outcome plan = expect(0, shop.each(selection + " --dry-run -o json", "true"));
         return Json.parse(plan.out()).items().stream()
+                .filter(row -> row.text("action").equals("run"))
                 .map(row -> row.text("database").replace("shop/", ""))
                 .toList();
     }

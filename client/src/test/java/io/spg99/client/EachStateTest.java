@@ -125,7 +125,7 @@ class EachStateTest extends EachFixture {
     @ParameterizedTest
     @ValueSource(strings = {"-W secret", "-psecret", "--password=secret", "-password=secret", "db://host?pwd=secret"})
     void noArgumentReachesTheFile_butEachOneTellsCommandsApart(String arguments) throws IOException {
-        String command = "each shop/a --yes --state v.jsonl -- true " + arguments;
+        String command = "each shop/a --yes --allow-unconnected --state v.jsonl -- true " + arguments;
 
         expect(0, shop.run(command.split(" ", -1)));
         expect(0, shop.run(command.split(" ", -1)), "(1 earlier)");
@@ -196,6 +196,7 @@ class EachStateTest extends EachFixture {
         List<ProcessHandle> programs = command.children().toList();
         try {
             expect(1, shop.each(ONE_BY_ONE, HOLDS), "another 'spg99 each' is using v.jsonl");
+            expect(0, shop.each(ONE_BY_ONE + " --dry-run", HOLDS), "shop/b    unknown");
             command.destroyForcibly();
             assertTrue(command.waitFor(HANG_SECONDS, TimeUnit.SECONDS));
             Awaitility.await().until(() -> programs.stream().noneMatch(program -> runs(program.pid())));

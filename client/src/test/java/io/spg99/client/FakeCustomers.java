@@ -9,6 +9,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * The tenant {@code shop} of a {@link FakePlatform}, with what {@code spg99 each} asks about a database. The programs
- * of a test are shell scripts. They add a line to the file {@code runs}, and a branch counts as woken once that names it.
+ * of a test are shell scripts. They add a line to the file {@code runs}, which counts as a login. A line in {@code lost}
+ * counts as a lost connection, and the file {@code gateway} as a restart of the Gateway.
  */
 final class FakeCustomers implements AutoCloseable {
 
@@ -28,6 +30,8 @@ final class FakeCustomers implements AutoCloseable {
 
     /** What the clock of each database says. The API's {@code Date} header has another time. */
     static final String NOW = "2031-05-06T07:08:09.123456Z";
+
+    static final String CA = "the platform's CA";
 
     private static final String LIST = "/v2/tenants/shop/dbs";
 
@@ -46,6 +50,9 @@ final class FakeCustomers implements AutoCloseable {
     /** Gets each of {@link #requests} first, and may answer it. */
     volatile Function<String, Optional<Api.Answer>> intercept = request -> Optional.empty();
 
+    /** It is false for a server of release 0.5.0. */
+    volatile boolean reportsLogins = true;
+
     private final Path directory;
 
     FakeCustomers(Path directory, String... names) throws IOException {
@@ -55,6 +62,7 @@ final class FakeCustomers implements AutoCloseable {
         String template = "postgres://tnt_a:%s@127.0.0.1:1/{database}?sslmode=require".formatted(PASSWORD);
         platform.answers.put(
                 "/v2/tenants/shop/credentials", good(200, Json.object().with("dsn_template", template)));
+        platform.answers.put("/v2/ca.crt", new Api.Answer(200, CA));
         Stream.of(names).forEach(this::add);
         environment.putAll(Map.of(
                 "SPG99_URL",
@@ -112,7 +120,8 @@ final class FakeCustomers implements AutoCloseable {
             return Optional.of(method.equals("GET") ? page(uri) : branch(body));
         }
         Optional<Json> found = find(parts[1]);
-        if (found.isEmpty()) {
+        boolean lacksPoint = request.matches("GET .*/restore-points/.*") && !Files.exists(point(parts[1]));
+        if (found.isEmpty() || lacksPoint) {
             return Optional.of(error(404, "NotFound", "there is no such database"));
         }
         return Optional.of(good(200, answer(method + (parts.length > 2 ? " " + parts[2] : ""), found.get(), body)));
@@ -130,6 +139,14 @@ final class FakeCustomers implements AutoCloseable {
                 return Json.object()
                         .with("dsn", "postgres://tnt_a:%s@127.0.0.1:1/%s?sslmode=require".formatted(password, name));
             }
+            case "GET clients" -> {
+                return reportsLogins ? Json.object().with("recent_logins", recentLogins(name)) : Json.object();
+            }
+            case "POST restore-points" -> Files.createFile(point(name));
+            case "GET restore-points" -> {
+                return Json.object().with("state", "ready");
+            }
+            case "DELETE migration-point" -> Files.delete(point(name));
             case "POST sql" -> {
                 return Json.object()
                         .with("rows", Json.list(List.of(Json.object().with("now", NOW))));
@@ -147,6 +164,26 @@ final class FakeCustomers implements AutoCloseable {
             default -> {}
         }
         return database;
+    }
+
+    private Path point(String database) {
+        return directory.resolve("point-" + database);
+    }
+
+    /** Each time is the number of such events, which changes as a time would. */
+    private Json recentLogins(String database) throws IOException {
+        boolean restarted = !lines("gateway").isEmpty();
+        int logins = restarted ? 0 : Collections.frequency(lines("runs"), database);
+        int losses = Collections.frequency(lines("lost"), database);
+        Json login = Json.object()
+                .with("application_name", "spg99 each")
+                .with("login_at", "" + logins)
+                .with("used_at", "" + logins)
+                .with("lost_at", losses == 0 ? Json.NULL : Json.of("" + losses));
+        return Json.object()
+                .with("complete", true)
+                .with("gateways", Json.list(List.of(Json.of(restarted ? "second" : "first"))))
+                .with("items", Json.list(logins == 0 ? List.of() : List.of(login)));
     }
 
     private Api.Answer page(URI uri) {

@@ -247,6 +247,7 @@ export default {
   o_createRestorePoint: 'added a restore point to',
   o_changeRestorePoint: 'changed a restore point of',
   o_deleteRestorePoint: 'deleted a restore point of',
+  o_deleteMigrationPoint: 'deleted a restore point of',
   o_scaleDatabase: 'changed the size of',
   o_restoreDatabase: 'restored',
   o_upgradeDatabase: 'began to upgrade',

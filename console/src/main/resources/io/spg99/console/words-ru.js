@@ -247,6 +247,7 @@ export default {
   o_createRestorePoint: '— создана точка базы',
   o_changeRestorePoint: '— изменена точка базы',
   o_deleteRestorePoint: '— удалена точка базы',
+  o_deleteMigrationPoint: '— удалена точка базы',
   o_scaleDatabase: '— сменён размер',
   o_restoreDatabase: '— восстановлена база',
   o_upgradeDatabase: '— начато обновление базы',

@@ -129,7 +129,8 @@ class EachIT {
         shop.put("run", "{}");
 
         query("asked", "SELECT 1").good();
-        cli.run("each", shop.name() + "/run", "--yes", "--", "true").good();
+        cli.run("each", shop.name() + "/run", "--yes", "--allow-unconnected", "--", "true")
+                .good();
 
         for (String database : List.of("asked", "run")) {
             Awaitility.await().untilAsserted(() -> {
@@ -159,8 +160,18 @@ class EachIT {
     void aDatabaseThatOnlyTheCommandHasWokenSleepsEarly_butNotOneWithACustomer(@TempDir Path files) throws Exception {
         shop.put("unused", "{}");
         String script = "cd '%s'; touch began; until [ -e connected ]; do sleep 0.05; done".formatted(files);
-        Cli.Running command =
-                cli.start(Map.of(), "each", shop.name() + "/*", "--parallel", "1", "--yes", "--", "sh", "-c", script);
+        Cli.Running command = cli.start(
+                Map.of(),
+                "each",
+                shop.name() + "/*",
+                "--parallel",
+                "1",
+                "--yes",
+                "--allow-unconnected",
+                "--",
+                "sh",
+                "-c",
+                script);
         Awaitility.await().until(() -> Files.exists(files.resolve("began")));
 
         try (Connection customer = shop.connect("app")) {
@@ -188,7 +199,7 @@ class EachIT {
         shop.execute("app", "CREATE TABLE item AS SELECT 'before' AS name");
         // The branch's password must not open the original.
         String script = """
-                [ -z "$SPG99_REHEARSAL_OF" ] || ! psql -Xw app -c 'SELECT 1' || exit 9
+                [ -z "$SPG99_REHEARSAL_OF" ] || ! psql -Xw app -c 'SELECT 1' 2>/dev/null || exit 9
                 psql -X "$DATABASE_URL" -c "INSERT INTO item VALUES ('run')\"""";
 
         Outcome outcome = cli.run(
@@ -219,5 +230,56 @@ class EachIT {
                                 .path("total")
                                 .asInt()
                         == 1);
+    }
+
+    @Test
+    void aSilentLossOfTheConnectionIsUnknown_andNoLoginIsAFailure() throws Exception {
+        assumeTrue(Program.succeeds("psql", "--version"), "psql is not installed");
+        String script = "psql -Xc 'SELECT pg_sleep(3600)' >/dev/null 2>&1; true";
+        Cli.Running command = cli.start(Map.of(), "each", shop.name() + "/app", "--yes", "--", "sh", "-c", script);
+        Awaitility.await()
+                .until(() -> shop.query(
+                                "app",
+                                "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                        .equals("1"));
+
+        Outcome lost = command.await();
+        Outcome absent = cli.run("each", shop.name() + "/app", "--yes", "--", "true");
+
+        assertTrue(lost.out().contains("unknown outcome: the program has lost a connection"), lost::toString);
+        assertTrue(absent.out().contains("failed: the program has not connected"), absent::toString);
+    }
+
+    @Test
+    void aCustomerWhoSignsUpDuringTheTemplatesRunInheritsNoLock_andIsMigrated(@TempDir Path files) throws Exception {
+        assumeTrue(Program.succeeds("psql", "--version"), "psql is not installed");
+        String key = dev.api()
+                .post("/v2/keys", """
+                {"name": "deploy", "scope": "tenant", "tenant": "%s", "permissions": ["can_create_db"]}""".formatted(shop.name()))
+                .body()
+                .path("secret")
+                .asText();
+        String from = "{\"from\": {\"database\": \"crm_template\"%s}}";
+        shop.put("crm_template", "{}");
+        String script = """
+                set -e; cd '%s'
+                psql -Xc 'CREATE TABLE tool_lock ()'
+                touch locked; until [ -e signed-up ]; do sleep 0.05; done
+                psql -Xc 'CREATE TABLE item AS SELECT 7' -c 'DROP TABLE tool_lock'""".formatted(files);
+        Cli.Running command = cli.start(
+                Map.of("SPG99_TOKEN", key), "each", shop.name() + "/crm_*", "--yes", "--", "sh", "-c", script);
+        Awaitility.await()
+                .until(() -> Files.exists(files.resolve("locked"))
+                        || !command.process().isAlive());
+
+        shop.put("crm_new", from.formatted(""));
+        shop.put("present", from.formatted(", \"at\": \"now\""));
+        Files.createFile(files.resolve("signed-up"));
+        command.await().good();
+        shop.put("later", from.formatted(""));
+
+        assertEquals("7", shop.query("crm_new", "TABLE item"));
+        assertEquals("0", shop.query("present", "SELECT count(*) FROM tool_lock"));
+        assertEquals("7", shop.query("later", "TABLE item"));
     }
 }

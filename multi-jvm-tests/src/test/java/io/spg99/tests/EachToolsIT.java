@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
@@ -16,6 +17,7 @@ import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code spg99 each} with real migration tools, with a platform that restarts, and with major upgrades. */
@@ -203,6 +206,53 @@ class EachToolsIT {
                 assertFalse(Files.readString(file).contains(shop.password()), file::toString);
             }
         }
+    }
+
+    /** The first customer is fine, the second has an address twice, and the third loses its connection. */
+    @ParameterizedTest
+    @EnumSource
+    void eachOutcomeOfARealToolAgreesWithItsDatabase(MigrationTool tool) throws Exception {
+        shop.execute("app", "CREATE TABLE pause (seconds int)");
+        List<String> program = tool.project(
+                Files.createTempDirectory(directory, "project"),
+                "INSERT INTO applied DEFAULT VALUES; SELECT pg_sleep(seconds) FROM pause;"
+                        + " CREATE UNIQUE INDEX contact_email ON contact (email);");
+        List<String> customers = signUp(3);
+        shop.execute(customers.get(1), "INSERT INTO contact VALUES (101, '7@example.com')");
+        shop.execute(customers.get(2), "INSERT INTO pause VALUES (3600)");
+        String options = "--max-failures 3 -o json";
+
+        Cli.Running running = start(options, program);
+        Awaitility.await().until(() -> !running.process().isAlive() || endsThePause(customers.get(2)));
+        Outcome first = await(running);
+
+        JsonNode results = new ObjectMapper().readTree(first.out());
+        assertEquals(List.of("succeeded", "failed", "unknown"), results.findValuesAsText("status"), first::toString);
+        assertEquals(1, first.exitCode());
+        assertFalse(results.get(0).has("notes"), first::toString);
+        assertTrue(results.get(1).path("error").asText().contains("could not create unique index"), first::toString);
+        assertEquals(List.of("1 true", "0 false", "0 false"), contents(customers));
+
+        shop.execute(customers.get(1), "DELETE FROM contact WHERE id = 101");
+        assertEquals(1, await(start(options, program)).exitCode());
+        assertEquals(List.of("1 true", "1 true", "0 false"), contents(customers));
+    }
+
+    private boolean endsThePause(String customer) throws SQLException {
+        return !shop.query(
+                        customer,
+                        "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                .equals("0");
+    }
+
+    /** Returns how often each database has had the migration, and whether it has the index. */
+    private List<String> contents(List<String> customers) throws SQLException {
+        List<String> contents = new ArrayList<>();
+        for (String customer : customers) {
+            contents.add(shop.query(
+                    customer, "SELECT count(*) || ' ' || (to_regclass('contact_email') IS NOT NULL) FROM applied"));
+        }
+        return contents;
     }
 
     @Test

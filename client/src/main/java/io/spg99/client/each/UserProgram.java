@@ -9,13 +9,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** A program that the user has named, with its arguments. It gets no input, and its output goes to a file. */
+/** A program that the user has named, with its arguments. Its output goes to a file. */
 public final class UserProgram {
 
     private static final Duration POLL = Duration.ofMillis(100);
@@ -31,15 +31,28 @@ public final class UserProgram {
 
     private static final int LAST_SIGNAL = 64;
 
+    /** The exit code with which timeout(1) reports that it has sent a signal. */
+    private static final int TIMED_OUT = 124;
+
     public enum End {
         SUCCEEDED,
         FAILED,
+        /** It has failed, and says that it could not open a connection. */
+        NOT_CONNECTED,
         /** A signal or a lost connection has ended the program, so nobody knows what it has done. */
         INTERRUPTED
     }
 
-    /** @param error one line, which is empty after a success */
-    public record Exit(End end, String error) {}
+    /**
+     * @param error one line. After a success it is empty, unless a line of the output looks like an error
+     * @param isExplained false if the output has no error that is sure to be the cause
+     */
+    public record Exit(End end, String error, boolean isExplained) {
+
+        public Exit(End end, String error) {
+            this(end, error, true);
+        }
+    }
 
     private final List<String> words;
     private final Path directory;
@@ -69,23 +82,42 @@ public final class UserProgram {
         return words;
     }
 
+    /** Runs the program without input until it ends, or until {@code stop} holds. */
+    @Deprecated
+    public Exit run(Map<String, String> environment, Collection<String> secrets, Path log, BooleanSupplier stop) {
+        return run(
+                environment,
+                secrets,
+                log,
+                ProgramInput.none(),
+                () -> Optional.of("the command was interrupted").filter(any -> stop.getAsBoolean()));
+    }
+
     /**
-     * Runs the program until it ends, or until {@code stop} holds.
+     * Runs the program until it ends, or until {@code stop} gives a reason to end it.
      *
      * @param environment all of the program's variables
      * @param secrets the texts that must not reach the log
      */
-    public Exit run(Map<String, String> environment, Collection<String> secrets, Path log, BooleanSupplier stop) {
+    public Exit run(
+            Map<String, String> environment,
+            Collection<String> secrets,
+            Path log,
+            ProgramInput input,
+            Supplier<Optional<String>> stop) {
         try {
             ProgramOutput output = new ProgramOutput(log, secrets);
-            OptionalInt code;
+            Process process;
+            Optional<String> stopped;
             try (output;
                     ProgramGroup group = new ProgramGroup()) {
-                code = await(group.start(builder(environment)), output, stop);
+                process = group.start(builder(environment));
+                Thread.ofPlatform().daemon().start(() -> input.feed(process.getOutputStream(), process::isAlive));
+                stopped = await(process, output, () -> input.failure().or(stop));
             }
-            return code.isPresent()
-                    ? exit(code.getAsInt(), output)
-                    : new Exit(End.INTERRUPTED, "the command was interrupted");
+            return stopped.or(input::failure)
+                    .map(reason -> new Exit(End.INTERRUPTED, reason))
+                    .orElseGet(() -> exit(process.exitValue(), output.lines()));
         } catch (IOException e) {
             return new Exit(End.FAILED, "cannot run the program, or keep its output: " + e.getMessage());
         }
@@ -100,29 +132,28 @@ public final class UserProgram {
         return builder;
     }
 
-    /** Returns empty if the program was stopped, because it may answer SIGTERM with the exit code 0. */
-    private static OptionalInt await(Process process, ProgramOutput output, BooleanSupplier stop) {
+    /** Returns why the program was stopped. Its exit code then means nothing, because it may answer SIGTERM with 0. */
+    private static Optional<String> await(Process process, ProgramOutput output, Supplier<Optional<String>> stop) {
         Thread reader = Thread.ofPlatform().daemon().start(() -> copy(process, output));
         try {
-            boolean stopped = false;
-            while (!stopped && !process.waitFor(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
-                stopped = stop.getAsBoolean();
+            Optional<String> stopped = Optional.empty();
+            while (stopped.isEmpty() && !process.waitFor(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
+                stopped = stop.get();
             }
-            if (stopped) {
+            if (stopped.isPresent()) {
                 end(process);
             }
             reader.join(OUTPUT_LIMIT.toMillis());
-            return stopped ? OptionalInt.empty() : OptionalInt.of(process.exitValue());
+            return stopped;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             end(process);
-            return OptionalInt.empty();
+            return Optional.of("the command was interrupted");
         }
     }
 
     private static void copy(Process process, ProgramOutput output) {
         try {
-            process.getOutputStream().close();
             output.copy(process.getInputStream());
         } catch (IOException e) {
             // The program has ended.
@@ -141,17 +172,26 @@ public final class UserProgram {
         all.forEach(ProcessHandle::destroyForcibly);
     }
 
-    private Exit exit(int code, ProgramOutput output) {
+    private Exit exit(int code, ErrorLines output) {
         if (code > SIGNALS && code <= SIGNALS + LAST_SIGNAL) {
             return new Exit(End.INTERRUPTED, "signal %d has ended the program".formatted(code - SIGNALS));
         }
-        if (code != 0) {
-            End end = output.hasLostConnection() ? End.INTERRUPTED : End.FAILED;
-            return new Exit(end, output.error().isEmpty() ? "exit code " + code : output.error());
+        if (code == TIMED_OUT) {
+            return new Exit(End.INTERRUPTED, "a time limit has ended the program (exit code %d)".formatted(code));
+        }
+        if (code == 0 && !output.hasCertainError()) {
+            return new Exit(End.SUCCEEDED, output.error());
+        }
+        End end = output.hasLostConnection()
+                ? End.INTERRUPTED
+                : output.couldNotConnect() ? End.NOT_CONNECTED : End.FAILED;
+        if (output.error().isEmpty()) {
+            return new Exit(end, output.lastLine().isEmpty() ? "exit code " + code : output.lastLine(), false);
         }
         // By default, psql ends a script that has had errors with the exit code 0.
-        return words.getFirst().endsWith("/psql") && output.hasPsqlError()
-                ? new Exit(End.FAILED, output.error() + " (psql went on: add -v ON_ERROR_STOP=1)")
-                : new Exit(End.SUCCEEDED, "");
+        String advice = words.getFirst().endsWith("/psql")
+                ? " (psql went on: add -v ON_ERROR_STOP=1)"
+                : " (its exit code was 0)";
+        return new Exit(end, output.error() + (code == 0 ? advice : ""), output.hasCertainError());
     }
 }

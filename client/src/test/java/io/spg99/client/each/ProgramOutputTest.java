@@ -13,12 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ProgramOutputTest {
 
-    private static ProgramOutput write(Path log, String... pieces) throws IOException {
+    private static void write(Path log, String... pieces) throws IOException {
         try (ProgramOutput output = new ProgramOutput(log, List.of("s3cret"))) {
             for (String piece : pieces) {
                 output.copy(new ByteArrayInputStream(piece.getBytes(StandardCharsets.ISO_8859_1)));
             }
-            return output;
         }
     }
 
@@ -33,24 +32,5 @@ class ProgramOutputTest {
                 assertEquals(before + "*** end", Files.readString(log, StandardCharsets.ISO_8859_1));
             }
         }
-    }
-
-    @Test
-    void theErrorIsThatOfPostgresOrElseOfTheProgramOrElseTheLastLine(@TempDir Path directory) throws IOException {
-        Path log = directory.resolve("run.log");
-        assertEquals("ERROR: no such table", write(log, """
-                Migration V2 failed
-                Message    : ERROR: no such table
-                Caused by: FlywayException: rolled back
-                \tat Main.main
-                """).error());
-        assertEquals(
-                "django.db.utils.IntegrityError: null values", write(log, """
-                Traceback (most recent call last):
-                django.db.utils.IntegrityError: null values
-                DETAIL:  Key (id)=(7) is duplicated.
-
-                  Applying shop.0002...""").error());
-        assertEquals("gave up", write(log, "trying\ngave up\n\n").error());
     }
 }

@@ -4,7 +4,9 @@ import io.spg99.gateway.client.ClientService.EndClient;
 import io.spg99.gateway.client.ClientService.Ended;
 import io.spg99.gateway.client.ClientService.ListClients;
 import io.spg99.gateway.client.ClientService.Listed;
+import io.spg99.gateway.client.ClientService.Recent;
 import io.spg99.gateway.client.ConnectedClient;
+import io.spg99.gateway.client.RecentLogin;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.operation.Refused;
@@ -71,7 +73,46 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
         json.put("total", answers.received().stream().mapToInt(Listed::total).sum());
         json.put("limit", limit);
         json.put("missing_gateways", answers.missing());
+        List<Recent> recent = answers.received().stream()
+                .flatMap(listed -> listed.recent().stream())
+                .toList();
+        if (!recent.isEmpty()) {
+            json.put(
+                    "recent_logins",
+                    recentLogins(
+                            recent,
+                            answers.missing() == 0
+                                    && recent.size() == answers.received().size()));
+        }
         return Responses.ok(json);
+    }
+
+    private static Map<String, Object> recentLogins(List<Recent> answers, boolean complete) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("complete", complete);
+        json.put("gateways", answers.stream().map(ClientRoutes::gateway).toList());
+        json.put(
+                "items",
+                answers.stream()
+                        .flatMap(recent -> recent.logins().stream().map(login -> item(gateway(recent), login)))
+                        .toList());
+        return json;
+    }
+
+    private static String gateway(Recent recent) {
+        return Integer.toHexString(recent.gateway());
+    }
+
+    private static Map<String, Object> item(String gateway, RecentLogin login) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("gateway", gateway);
+        json.put("role", login.origin().role());
+        json.put("address", login.origin().address());
+        json.put("application_name", login.origin().applicationName());
+        json.put("login_at", login.loginAt());
+        json.put("used_at", login.usedAt());
+        json.put("lost_at", login.lostAt());
+        return json;
     }
 
     private static Map<String, Object> item(ConnectedClient client) {

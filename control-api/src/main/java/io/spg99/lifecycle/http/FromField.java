@@ -27,7 +27,8 @@ final class FromField {
                         from.value(From.DATABASE, FromField::reference, REFERENCE_RULE),
                         moment(from, From.AT).orElse(Moment.NOW),
                         from.bool(KEEP_PASSWORDS).orElse(false),
-                        PrepareField.read(from)));
+                        PrepareField.read(from),
+                        moment(from, From.AT).isPresent()));
     }
 
     static Optional<Moment> moment(JsonBody body, String field) {

@@ -40,7 +40,12 @@ record RestorePointRoutes(ApiServices services) {
                         .needs(Permission.CAN_DELETE)
                         .body(List.of(EXPIRY)),
                 Route.delete(one, request -> askOne(request, PointRequest.Delete::new))
-                        .needs(Permission.CAN_DELETE));
+                        .needs(Permission.CAN_DELETE),
+                // A key that may migrate a template must be able to remove the point of that migration.
+                Route.delete(
+                                "/v2/tenants/{tenant}/dbs/{database}/migration-point",
+                                request -> askOne(request, Sources.BEFORE_MIGRATION, PointRequest.Delete::new))
+                        .needs(Permission.CAN_CREATE_DB));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -87,6 +92,11 @@ record RestorePointRoutes(ApiServices services) {
     private CompletionStage<HttpResponse> askOne(ApiRequest request, Function<String, PointRequest> about) {
         String name = Moments.pointName(request.path("point"))
                 .orElseThrow(() -> ApiError.badField("point", "the name of a restore point " + Moments.NAME_RULE));
+        return askOne(request, name, about);
+    }
+
+    private CompletionStage<HttpResponse> askOne(
+            ApiRequest request, String name, Function<String, PointRequest> about) {
         return askExisting(request, about.apply(name)).thenApply(points -> {
             if (points.isEmpty()) {
                 throw ApiError.notFound(

@@ -15,10 +15,8 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Limits;
-import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.operation.NewDatabase.Created;
-import io.spg99.lifecycle.preflight.Action;
 import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -231,7 +229,7 @@ final class CreateBySql {
     static CompletionStage<DatabaseSpec> withTemplate(
             OperationServices services, DatabaseSpec spec, Optional<DatabaseRow> template) {
         return template.map(row -> services.sources()
-                        .locate(Action.BRANCH, row, Moment.NOW, From.AT)
+                        .forNewBranch(row)
                         .thenApply(Copy::ofTemplate)
                         .thenCompose(copy -> services.requireSupport(copy).thenApply(supported -> spec.withFrom(copy))))
                 .orElseGet(() -> completedStage(spec));

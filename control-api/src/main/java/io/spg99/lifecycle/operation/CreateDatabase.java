@@ -168,8 +168,10 @@ final class CreateDatabase {
 
     private CompletionStage<Created> copy(
             Caller caller, Planned planned, DatabaseRow parent, From from, NewDatabase request) {
-        return services.sources()
-                .locate(Action.BRANCH, parent, from.moment(), From.AT)
+        Sources sources = services.sources();
+        return (from.namesMoment()
+                        ? sources.locate(Action.BRANCH, parent, from.moment(), From.AT)
+                        : sources.forNewBranch(parent))
                 .thenCompose(source -> {
                     Copy copy = from.copyOf(source);
                     return services.requireSupport(copy)

@@ -14,12 +14,22 @@ import java.util.Optional;
  * What a branch or a reset copies.
  *
  * @param database a name or an id, which may follow a tenant and a slash
+ * @param namesMoment false if the request has no moment, which {@link Sources#forNewBranch} then chooses
  */
-public record From(Optional<String> database, Moment moment, boolean keepPasswords, Optional<Preparation> preparation) {
+public record From(
+        Optional<String> database,
+        Moment moment,
+        boolean keepPasswords,
+        Optional<Preparation> preparation,
+        boolean namesMoment) {
 
     public static final String NAME = "from";
     public static final String DATABASE = "from.database";
     public static final String AT = "from.at";
+
+    public From(Optional<String> database, Moment moment, boolean keepPasswords, Optional<Preparation> preparation) {
+        this(database, moment, keepPasswords, preparation, true);
+    }
 
     /** Adds the script that the parent requires. It runs before anything that the request asks for. */
     From demanding(String script) {
@@ -28,7 +38,8 @@ public record From(Optional<String> database, Moment moment, boolean keepPasswor
                 database,
                 moment,
                 keepPasswords,
-                Optional.of(preparation.map(demand::orElse).orElse(demand)));
+                Optional.of(preparation.map(demand::orElse).orElse(demand)),
+                namesMoment);
     }
 
     Copy copyOf(Source source) {

@@ -28,6 +28,9 @@ public record Sources(Catalog catalog, Histories histories) {
     public static final String MOMENT_RULE = "must be a time like 2026-12-26 14:05 (UTC) or 2026-12-26T14:05:00+01:00,"
             + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, the name of a restore point, or \"now\"";
 
+    /** The restore point that {@code spg99 each} keeps while it migrates a template. */
+    public static final String BEFORE_MIGRATION = "spg99_each";
+
     /** Returns the database that {@code from} names. */
     CompletionStage<DatabaseRow> named(Tenant tenant, From from) {
         String name = from.databaseIn(tenant);
@@ -93,6 +96,29 @@ public record Sources(Catalog catalog, Histories histories) {
                         CompletableFuture.failedStage(outside(database.shown(), moment, field, window));
                     default -> CompletableFuture.failedStage(refusal(database, reply));
                 });
+    }
+
+    /**
+     * Returns the source of a branch whose request names no moment. During a migration, the present can have half of
+     * the change, and a lock that the tool would never release in the branch. The run begins when its point is ready,
+     * so the present is located first.
+     */
+    CompletionStage<Source> forNewBranch(DatabaseRow parent) {
+        return locate(Action.BRANCH, parent, Moment.NOW, From.AT)
+                .thenCompose(present -> find(parent, Moment.named(BEFORE_MIGRATION))
+                        .thenCompose(point -> point.flatMap(Source::pointLsn)
+                                // The run may end and delete its point before the branch is sealed. The history stays.
+                                .map(lsn -> find(parent, Moment.at(lsn))
+                                        .thenApply(found -> found.orElseGet(point::orElseThrow)))
+                                .orElseGet(() -> CompletableFuture.completedStage(present))));
+    }
+
+    private CompletionStage<Optional<Source>> find(DatabaseRow database, Moment moment) {
+        return histories
+                .locate(database.spec().databaseId(), moment)
+                .thenApply(reply -> reply instanceof HistoryReply.Located located && !located.beforeMask()
+                        ? Optional.of(located.source())
+                        : Optional.empty());
     }
 
     /** The actor of an earlier release takes a moment with a name for the present. */

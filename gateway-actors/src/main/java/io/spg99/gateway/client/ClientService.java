@@ -1,5 +1,6 @@
 package io.spg99.gateway.client;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.gateway.GatewayMessage;
 import java.time.Duration;
 import java.util.List;
@@ -55,8 +56,18 @@ public final class ClientService {
     /**
      * @param clients in the order of their IDs
      * @param total also counts the clients of other pages
+     * @param recent only for one database; an earlier release sends none
      */
-    public record Listed(List<ConnectedClient> clients, int total) implements GatewayMessage {}
+    @JsonInclude(JsonInclude.Include.NON_ABSENT)
+    public record Listed(List<ConnectedClient> clients, int total, Optional<Recent> recent) implements GatewayMessage {
+
+        public Listed(List<ConnectedClient> clients, int total) {
+            this(clients, total, Optional.empty());
+        }
+    }
+
+    /** @param gateway changes when the Gateway restarts, and so forgets the logins */
+    public record Recent(int gateway, List<RecentLogin> logins) {}
 
     public record Causes(List<AwakeCause> causes) implements GatewayMessage {}
 

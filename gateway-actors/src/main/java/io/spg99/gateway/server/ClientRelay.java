@@ -32,6 +32,9 @@ final class ClientRelay implements ServerConnection.Receiver {
         /** The next request needs a statement of SQL's PREPARE that could not be restored before. */
         void restoreStatement(ServerConnection server, Step statement);
 
+        /** The server has answered a request. */
+        void answered();
+
         void transactionEnded();
 
         /** The open transaction has exported a snapshot. This is repeated with each answer. */
@@ -263,6 +266,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         if (!state.is(Phase.ACTIVE)) {
             return;
         }
+        listener.answered();
         if (status.hasExportedSnapshot()) {
             listener.snapshotExported();
         }

@@ -77,6 +77,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     private Optional<CancelKeys.Key> key = Optional.empty();
 
+    /** It is null until the session has joined its pool. */
+    private @Nullable SessionTrace trace;
+
     /** The server connection that is being restored was last used by another session. */
     private boolean afterAnother;
 
@@ -188,6 +191,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         pool.join(this);
         carried.joined();
+        trace = new SessionTrace(
+                gateway.pools().recentRequests(), pool.admin().context().databaseId(), status.origin());
         long startupBytes = Settings.bytes(status.parameters()) + carried.base().bytes();
         if (!memory.resize(SessionMemory.Use.STARTUP_PARAMETERS, startupBytes)) {
             // From JOINING the session would end without leaving the pool.
@@ -490,6 +495,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     }
 
     @Override
+    public void answered() {
+        if (trace != null) {
+            trace.answered();
+        }
+    }
+
+    @Override
     public void resume() {
         relay.proceed();
     }
@@ -694,6 +706,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
         ServerConnection server = state.server();
+        if (state.is(Phase.ACTIVE) && protocol.backendBusy()) {
+            noteLoss();
+        }
         if (!state.is(Phase.ACTIVE) || server == null || !protocol.backendBusy() || isInterruptibleConsumer()) {
             end();
             return;
@@ -785,6 +800,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     /** Ends the session whatever is in flight. If that may be a commit, the client is told so in place of the error. */
     private void abort(SqlError error) {
+        noteLoss();
         if (protocol.takesFinalError()) {
             fail(router == null && protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
         } else {
@@ -796,8 +812,15 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     @Override
     public void fail(SqlError error) {
+        noteLoss();
         end();
         connection.fatal(error);
+    }
+
+    private void noteLoss() {
+        if (trace != null && output.loginCompleted() && !state.is(Phase.CLOSED)) {
+            trace.lost();
+        }
     }
 
     @Override

@@ -38,7 +38,13 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                                 .sorted(Comparator.comparing(ConnectedClient::id))
                                 .limit(question.limit())
                                 .toList(),
-                        parts.stream().mapToInt(Listed::total).sum()));
+                        parts.stream().mapToInt(Listed::total).sum(),
+                        question.databaseId().map(this::recent)));
+    }
+
+    private ClientService.Recent recent(String databaseId) {
+        RecentRequests requests = gateway.pools().recentRequests();
+        return new ClientService.Recent(requests.instance(), requests.logins(databaseId));
     }
 
     private Listed list(PoolAdmin pool, ClientService.ListClients question) {

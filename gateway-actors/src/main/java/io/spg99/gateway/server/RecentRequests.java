@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import io.spg99.gateway.client.AwakeCause;
 import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.gateway.client.RecentLogin;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Remembers who has last sent requests to each database, and how often. It counts by origin and outlives the pools,
@@ -21,7 +23,7 @@ final class RecentRequests {
 
     static final int MAX_ORIGINS = 8;
 
-    /** With {@link #MAX_ORIGINS}, this limits the memory to about 15 MB. Most databases have one or two origins. */
+    /** With {@link #MAX_ORIGINS}, this limits the memory to about 30 MB. Most databases have one or two origins. */
     static final int MAX_DATABASES = 5_000;
 
     /** Requests with a shorter pause between them belong to one burst, such as the login and the statements of a job. */
@@ -60,7 +62,9 @@ final class RecentRequests {
         /** The origin of the last request comes last. */
         private final LinkedHashMap<ClientOrigin, Bursts> bursts = new LinkedHashMap<>();
 
-        /** Zero until the first request is added. */
+        private final RecentLogins logins = new RecentLogins();
+
+        /** Zero until the first request or login is added. */
         private volatile long last;
 
         synchronized void add(ClientOrigin origin, long now) {
@@ -87,8 +91,31 @@ final class RecentRequests {
 
     private final Map<String, Origins> databases = new ConcurrentHashMap<>();
 
+    private final int instance = ThreadLocalRandom.current().nextInt();
+
+    /** Tells this memory from that of another Gateway, and from that of this one before a restart. */
+    int instance() {
+        return instance;
+    }
+
     void add(String databaseId, ClientOrigin origin, long nowMillis) {
         databases.computeIfAbsent(databaseId, id -> new Origins()).add(origin, nowMillis);
+        limitDatabases();
+    }
+
+    void add(String databaseId, RecentLogin event, long nowMillis) {
+        Origins origins = databases.computeIfAbsent(databaseId, id -> new Origins());
+        origins.logins.add(event);
+        origins.last = nowMillis;
+        limitDatabases();
+    }
+
+    List<RecentLogin> logins(String databaseId) {
+        Origins origins = databases.get(databaseId);
+        return origins == null ? List.of() : origins.logins.all();
+    }
+
+    private void limitDatabases() {
         if (databases.size() > MAX_DATABASES) {
             databases.entrySet().stream()
                     .min(Comparator.comparingLong(entry -> entry.getValue().last))

@@ -16,6 +16,7 @@ import io.spg99.gateway.client.ClientService.Causes;
 import io.spg99.gateway.client.ClientService.Ended;
 import io.spg99.gateway.client.ClientService.Listed;
 import io.spg99.gateway.client.ConnectedClient;
+import io.spg99.gateway.client.RecentLogin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import java.sql.Connection;
@@ -209,5 +210,43 @@ class GatewayClientsTest {
             each.get(HANG_SECONDS, TimeUnit.SECONDS);
             customer.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
+    }
+
+    private RecentLogin recent(String name) throws Exception {
+        String database = clients().getFirst().databaseId();
+        return list(TestPostgres.USER, Optional.of(database), "", 1).recent().orElseThrow().logins().stream()
+                .filter(login -> login.origin().applicationName().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void givenSessionsThatHaveEnded_thenOnlyTheLostOnesHaveALoss() throws Exception {
+        Connection customer = connect("customer");
+        Connection orderly = connect(ClientOrigin.BACKGROUND_APPLICATION);
+        assertThrows(SQLException.class, () -> query(orderly, "SELECT 1 / 0"));
+        orderly.close();
+        for (int i = 0; i < RecentLogins.MAX_ORIGINS; i++) {
+            connect("web" + i).close();
+        }
+        Connection ended = connect("ended", "options", "-c spg99.pool_mode=session");
+        assertThrows(SQLException.class, () -> query(ended, "SELECT pg_terminate_backend(pg_backend_pid())"));
+        Connection killed = connect("killed");
+        CompletableFuture<SQLException> waiting = CompletableFuture.supplyAsync(
+                () -> assertThrows(SQLException.class, () -> query(killed, "SELECT pg_sleep(3600) AS killed")));
+        String sleeper = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND query LIKE '%killed'";
+        Awaitility.await()
+                .until(() -> query(customer, "SELECT count(*) " + sleeper).equals("1"));
+
+        killed.abort(Runnable::run);
+        waiting.join();
+
+        Awaitility.await()
+                .until(() -> recent("killed").lostAt().isPresent()
+                        && recent("ended").lostAt().isPresent());
+        assertTrue(recent(ClientOrigin.BACKGROUND_APPLICATION).usedAt().isPresent());
+        assertEquals(
+                Optional.empty(), recent(ClientOrigin.BACKGROUND_APPLICATION).lostAt());
+        query(customer, "SELECT count(pg_terminate_backend(pid)) " + sleeper);
     }
 }

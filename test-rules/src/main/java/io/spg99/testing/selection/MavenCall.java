@@ -3,6 +3,7 @@ package io.spg99.testing.selection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -52,6 +53,19 @@ record MavenCall(List<TestSource> classes, List<String> options) {
     boolean needsLab() {
         return classes.stream()
                 .anyMatch(test -> test.isIntegrationTest() && test.words().contains("Lab"));
+    }
+
+    /** Returns the options with which {@code .ci/install} leaves out what no class needs. */
+    List<String> installOptions() {
+        List<String> options = new ArrayList<>(List.of("--no-older-releases"));
+        if (!needsLab()) {
+            options.add("--no-lab");
+        }
+        if (classes.stream()
+                .noneMatch(test -> test.isIntegrationTest() && test.words().contains("MigrationTool"))) {
+            options.add("--no-migration-tools");
+        }
+        return options;
     }
 
     /** Writes {@code NAME.options} and {@code NAME.classes}, with one entry on each line, unless the call has no class. */

@@ -3,7 +3,6 @@ package io.spg99.testing.selection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
  * The program of {@code .ci/run} and {@code .ci/quick}: {@code Selection run|quick DIRECTORY}, in the root of the project.
@@ -30,8 +29,6 @@ public final class Selection {
             run.description().forEach(System.out::println);
         }
         chosen.write(directory, "chosen");
-        Files.write(
-                directory.resolve("install.options"),
-                chosen.needsLab() ? List.of("--no-older-releases") : List.of("--no-older-releases", "--no-lab"));
+        Files.write(directory.resolve("install.options"), chosen.installOptions());
     }
 }

@@ -173,6 +173,20 @@ class SelectionTest {
     }
 
     @Test
+    void theMigrationToolsAreInstalledOnlyIfAChosenClassUsesThem() {
+        Project project = with(Stream.of(source(PLATFORM + "ToolsIT", "@Slow", "runs", "MigrationTool.values();")));
+
+        assertFalse(new QuickRun(project, new Change(project, List.of(files("ToolsIT"))))
+                .chosen()
+                .installOptions()
+                .contains("--no-migration-tools"));
+        assertTrue(new QuickRun(project, new Change(project, List.of(POOL)))
+                .chosen()
+                .installOptions()
+                .contains("--no-migration-tools"));
+    }
+
+    @Test
     void theLabIsInstalledOnlyIfAChosenClassUsesIt() {
         Project project = with(Stream.of(source(PLATFORM + "DockerIT", "@Slow", "runs", "Lab.open();")));
 

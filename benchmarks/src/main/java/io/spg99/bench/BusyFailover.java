@@ -59,11 +59,12 @@ final class BusyFailover {
         return "/v2/tenants/" + tenant + "/dbs/" + name;
     }
 
-    void fill() throws IOException, SQLException {
+    void fill(String build) throws IOException, SQLException {
         Fleet.created(cluster.api(1)
                 .post(
                         "/v2/tenants/" + tenant + "/dbs",
-                        "{\"name\": \"%s\", \"size\": \"L2\", \"idle_timeout\": \"never\"}".formatted(name)));
+                        "{\"name\": \"%s\", \"size\": \"L2\", \"idle_timeout\": \"never\", \"postgres_build\": \"%s\"}"
+                                .formatted(name, build)));
         Map<String, String> login = Map.of(
                 "PGHOST",
                 cluster.machines().address(MachineCluster.GATEWAY),

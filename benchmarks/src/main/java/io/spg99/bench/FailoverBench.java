@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.cluster.input.UserError;
 import io.spg99.tests.process.MachineCluster;
 import io.spg99.tests.process.Machines;
+import io.spg99.tests.process.MeasuredBuild;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -84,6 +85,9 @@ final class FailoverBench extends Benchmark {
             description = "A setting of all nodes, such as pekko.cluster.failure-detector.heartbeat-interval=1s.")
     private List<String> settings = List.of();
 
+    /** The databases name their build, because a new cluster needs some seconds before an added one is its default. */
+    private String build = "";
+
     enum Row {
         IDLE,
         BUSY,
@@ -100,6 +104,12 @@ final class FailoverBench extends Benchmark {
         sizes.forEach(size -> PgBenchTables.megabytes(spec, size));
         refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
         refuseIf(!List.of("true", "false").containsAll(standby), "--standby takes true and false");
+    }
+
+    @Override
+    void useBuild(MeasuredBuild measured) throws IOException {
+        super.useBuild(measured);
+        build = measured.name();
     }
 
     @Override
@@ -137,7 +147,7 @@ final class FailoverBench extends Benchmark {
         System.out.println("a database of " + megabytes + " MB");
         BusyFailover busy = new BusyFailover(
                 cluster, tenant, PgBenchTables.accounts(megabytes), rounds, Duration.ofSeconds(seconds));
-        busy.fill();
+        busy.fill(build);
         if (rows.contains(Row.WAKE)) {
             busy.wakes();
         }
@@ -154,7 +164,10 @@ final class FailoverBench extends Benchmark {
         Map<MachineLoss, Samples> ours = new EnumMap<>(MachineLoss.class);
         Samples stock = new Samples();
         try (StockPair pair = new StockPair(directory.resolve("stock"), Map.of())) {
-            Fleet.created(cluster.api(1).post("/v2/tenants/" + TENANT + "/dbs", "{\"name\": \"" + DATABASE + "\"}"));
+            Fleet.created(cluster.api(1)
+                    .post(
+                            "/v2/tenants/" + TENANT + "/dbs",
+                            "{\"name\": \"%s\", \"postgres_build\": \"%s\"}".formatted(DATABASE, build)));
             Client client = new Client(
                     cluster.jdbcUrl(DATABASE, MachineCluster.GATEWAY),
                     tenant.path("pg_user").asText(),

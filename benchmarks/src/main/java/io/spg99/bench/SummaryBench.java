@@ -78,7 +78,10 @@ final class SummaryBench extends Benchmark {
                 cells = row.cells(outputOf(row.command(trial)));
             } catch (IOException | IllegalStateException e) {
                 failed.add(row.name().toLowerCase(Locale.ROOT));
-                cells = "**not measured:** " + String.valueOf(e.getMessage()).replace("|", "\\|") + " |";
+                String cause = String.valueOf(e.getMessage());
+                System.err.println("# " + cause);
+                cells = "**not measured:** "
+                        + cause.lines().findFirst().orElse("").replace("|", "\\|") + " |";
             }
             table.append("| %s | %s |\n".formatted(row.label, cells));
         }

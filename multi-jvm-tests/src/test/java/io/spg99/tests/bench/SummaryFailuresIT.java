@@ -51,8 +51,12 @@ class SummaryFailuresIT {
 
             String output = failureOf(environment, "wake,crash");
 
-            assertTrue(output.contains("until its first row | **not measured:** "), output);
-            assertTrue(output.contains("until the next row | **not measured:** "), output);
+            assertEquals(
+                    2,
+                    output.lines()
+                            .filter(line -> line.matches("\\| .* \\| \\*\\*not measured:\\*\\* .+ \\| \\|"))
+                            .count(),
+                    output);
             assertTrue(output.contains("repeat them with --rows wake,crash"), output);
         } finally {
             FileTree.delete(builds);

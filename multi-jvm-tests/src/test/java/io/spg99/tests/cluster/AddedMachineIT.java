@@ -166,6 +166,16 @@ class AddedMachineIT {
     }
 
     @Test
+    @Order(1)
+    void givenARunningControlNode_whenTheDoctorRuns_thenItReadsTheBuildsOfTheDatabasesOverTls() {
+        List<Finding> findings = Doctor.examine(DoctorTarget.ofNode(config(FIRST)), Network.SYSTEM);
+
+        assertTrue(
+                findings.stream().anyMatch(finding -> finding.message().matches("of \\d+ databases?, .* bundled .*")),
+                findings::toString);
+    }
+
+    @Test
     @Order(2)
     void givenAnAddedPageserver_whenItIsLostWithWorkLeft_thenTheOtherFinishesItForRunningAndSleepingDatabases()
             throws Exception {

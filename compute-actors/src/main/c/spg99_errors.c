@@ -7,6 +7,8 @@
  *
  *     spg99_statement <process id> <statement>
  *
+ * Each message of the platform's own sessions gets such a line, which begins with the session's name in a comment.
+ *
  * PostgreSQL's scanner is of no use here: the statement may be malformed, and an error handler must not raise an error.
  * The library is loaded by shared_preload_libraries.
  */
@@ -16,7 +18,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "spg99_postgres.h"
+#include "spg99_support.h"
 
 PG_MODULE_MAGIC;
 
@@ -200,6 +202,11 @@ make_excerpt(Excerpt *excerpt, const char *statement, bool malformed)
 static void
 report_statement(ErrorData *error)
 {
+    /* PostgreSQL allows only 63 printable ASCII characters in the name. */
+    char label[80] = "";
+
+    if (is_platform_session())
+        snprintf(label, sizeof(label), "/* %.63s */ ", application_name);
     if (error->elevel >= ERROR && error->output_to_server && !error->hide_stmt && debug_query_string != NULL)
     {
         Excerpt excerpt = {.length = 0};
@@ -207,9 +214,11 @@ report_statement(ErrorData *error)
 
         if (excerpt.length > 0 && excerpt.bytes[excerpt.length - 1] == ' ')
             excerpt.length--;
-        dprintf(STDERR_FILENO, "spg99_statement %d %.*s%s\n", (int) getpid(), (int) excerpt.length, excerpt.bytes,
-                complete ? "" : " " OMITTED);
+        dprintf(STDERR_FILENO, "spg99_statement %d %s%.*s%s\n", (int) getpid(), label, (int) excerpt.length,
+                excerpt.bytes, complete ? "" : " " OMITTED);
     }
+    else if (error->output_to_server && label[0] != '\0')
+        dprintf(STDERR_FILENO, "spg99_statement %d %s" OMITTED "\n", (int) getpid(), label);
     if (next_emit_log)
         next_emit_log(error);
 }

@@ -1,5 +1,5 @@
 /*
- * Limits the text that pg_stat_statements keeps of one statement.
+ * Limits the text that pg_stat_statements keeps of one statement, and keeps the platform's statements apart.
  *
  * pg_stat_statements limits the number of its entries, but not their size. It keeps the texts in one file, and reads
  * that whole file into memory for each query of its view. A hundred statements of 4 MB would make the agent's poll take
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "spg99_postgres.h"
+#include "spg99_support.h"
 
 PG_MODULE_MAGIC;
 
@@ -24,6 +24,12 @@ PG_MODULE_MAGIC;
 
 /* A whole list of constants is replaced by "$n" and a comment. */
 #define LIST_PLACEHOLDER_BYTES (PLACEHOLDER_BYTES + 10)
+
+/* The upper half of the id of each of the platform's statements. PlatformStatements.java has the same number. */
+#define PLATFORM_ID ((uint64_t) 0x53504739 << 32)
+
+/* The Console and the MCP server begin their statements with this. */
+#define PLATFORM_COMMENT "/* spg99 */"
 
 /* The part of a query string that is one statement. */
 typedef struct
@@ -137,6 +143,18 @@ cut_normalized(char *statement, Span span, JumbleState *jumble)
         statement[character_boundary(statement, end)] = '\0';
 }
 
+/*
+ * With its own id, a statement of the platform is not counted with a client's statement of the same form. A comment in its
+ * text would not do: pg_dump writes none, and PostgreSQL 18 leaves out the comment before a statement.
+ */
+static void
+mark_platform_statement(Query *query, const char *text)
+{
+    if (query->queryId != 0 &&
+        (is_platform_session() || (text != NULL && strncmp(text, PLATFORM_COMMENT, strlen(PLATFORM_COMMENT)) == 0)))
+        query->queryId = PLATFORM_ID | (uint32_t) query->queryId;
+}
+
 static void
 shorten_analyzed(ParseState *parser, Query *query, JumbleState *jumble)
 {
@@ -145,6 +163,7 @@ shorten_analyzed(ParseState *parser, Query *query, JumbleState *jumble)
     Span span = {0, 0};
     char *statement;
 
+    mark_platform_statement(query, text);
     if (jumble != NULL && jumble->clocations_count > 0)
         span = resolve(text, given.location, given.length, SIZE_MAX);
     if (span.length <= TEXT_BYTES)

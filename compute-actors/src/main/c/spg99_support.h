@@ -3,6 +3,7 @@
 #define SPG99_SUPPORT_H
 
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "spg99_postgres.h"
@@ -11,6 +12,19 @@
 #define AS(kind, node) ((kind *) (node))
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+
+/*
+ * Whether the platform has opened this session with a tenant's role. PlatformSessions.java has the same names. Any client
+ * can take such a name, so it may only decide on a label.
+ */
+static inline bool
+is_platform_session(void)
+{
+    static const char prefix[] = "SPG99 platform: ";
+
+    return application_name != NULL &&
+           (strncmp(application_name, prefix, sizeof(prefix) - 1) == 0 || strcmp(application_name, "pg_cron scheduler") == 0);
+}
 
 /* An empty list is NULL. */
 static inline int

@@ -164,7 +164,9 @@ struct Query
 {
     char skipped_1[4];
     CmdType commandType;
-    char skipped_2[24];
+    char skipped_source[8];
+    int64_t queryId;
+    char skipped_2[8];
     Node *utilityStmt;
     char skipped_3[16];
     List *cteList;

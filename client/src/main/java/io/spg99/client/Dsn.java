@@ -33,12 +33,19 @@ record Dsn(
         String serverName,
         Optional<GatewayList> gateways) {
 
+    /** The forms that name the CA's file on this machine. */
+    private static final List<String> FOR_THIS_MACHINE = List.of("uri", "env");
+
+    /** The forms that node-postgres may be given. */
+    private static final List<String> FOR_ANY_DRIVER = List.of("uri", "env", "k8s-secret");
+
     static Command command() {
         return Command.of(
                         "dsn", "TENANT/DB", "Print the connection string of a database, with its password.", Dsn::print)
                 .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
                 .option("--read", "Print the connection string of the read replicas.")
                 .option("--all-gateways", "List every Gateway, with timeouts that skip one that has failed.")
+                .option(DsnAuthority.OPTION + " FILE", "The file of the CA on the application's machine, or none.")
                 .examples("acme/shop", "acme/shop --as jdbc", "acme/shop --all-gateways");
     }
 
@@ -112,7 +119,14 @@ record Dsn(
                         + " 'spg99 db set %s --replicas 1' allows one.".formatted(name));
             }
         }
-        String text = dsn.as(form, new DatabaseName(name.tenant(), dsn.database));
+        DsnAuthority authority = DsnAuthority.of(call, dsn, call.value(DsnAuthority.OPTION));
+        DsnAuthority ofForm = FOR_THIS_MACHINE.contains(form) ? authority : authority.onlyIfChosen();
+        String text = form.equals("node")
+                ? dsn.node(call.api(), ofForm)
+                : dsn.naming(ofForm).as(form, new DatabaseName(name.tenant(), dsn.database));
+        if (FOR_ANY_DRIVER.contains(form) && dsn.gateways.isEmpty()) {
+            ofForm.advice(call.api().server()).ifPresent(call::say);
+        }
         call.output()
                 .text(
                         text,
@@ -122,9 +136,18 @@ record Dsn(
                                 .with("user", dsn.user)
                                 .with("password", dsn.password)
                                 .with("database", dsn.database)
-                                .with("uri", dsn.uri)
+                                .with("uri", authority.addTo(dsn.uri))
                                 .with("as", form)
                                 .with("text", text));
+    }
+
+    /** Returns the URI as {@code spg99 dsn} prints it. */
+    String printedUri(Call call) {
+        return DsnAuthority.of(call, this, Optional.empty()).addTo(uri);
+    }
+
+    private Dsn naming(DsnAuthority authority) {
+        return new Dsn(authority.addTo(uri), host, port, user, password, database, ca, serverName, gateways);
     }
 
     private Dsn ofReplicas() {
@@ -159,7 +182,6 @@ record Dsn(
         return switch (form) {
             case "env" -> environment().map(pair -> pair + "\n").collect(Collectors.joining());
             case "jdbc" -> jdbc();
-            case "node" -> node();
             case "python" -> """
                     import psycopg
 
@@ -211,16 +233,32 @@ record Dsn(
                 .collect(Collectors.joining(":"));
     }
 
-    /** Unlike libpq, node-postgres verifies the certificate with sslmode=require, unless uselibpqcompat is set. */
-    private String node() {
+    /** Without a chosen file, the CA is part of the program, which then checks the certificate on any machine. */
+    private String node(Api api, DsnAuthority authority) {
+        boolean hasCa = authority.isOfPlatform() && authority.file().isEmpty();
+        String url = hasCa
+                ? uri.replace("?sslmode=require", "")
+                : authority.addTo(uri.replace("sslmode=require", "sslmode=verify-full"));
+        String tls = hasCa ? "\n  ssl: { ca: `%s` },".formatted(certificates(api)) : "";
         return """
                 import pg from "pg";
 
-                const client = new pg.Client({ connectionString: "%s&uselibpqcompat=true" });
+                const client = new pg.Client({
+                  connectionString: "%s",%s
+                });
                 await client.connect();
                 console.log((await client.query("SELECT 1")).rows);
                 await client.end();
-                """.formatted(uri);
+                """.formatted(url, tls);
+    }
+
+    /** The text goes into a program, so it may have only the characters of PEM. */
+    private static String certificates(Api api) {
+        Api.Answer answer = api.send("GET", "/v2/ca.crt", "");
+        if (answer.status() != 200 || !answer.text().matches("-----BEGIN [A-Za-z0-9+/= \\r\\n-]+")) {
+            throw Failure.failed("the server gave no certificate of its CA: name the file with " + DsnAuthority.OPTION);
+        }
+        return answer.text().strip();
     }
 
     private String secret(DatabaseName name) {
@@ -251,7 +289,7 @@ record Dsn(
     }
 
     private Stream<String> environment() {
-        return variables()
+        return Stream.concat(variables(), Stream.of("DATABASE_URL=" + uri))
                 .map(pair -> pair.split("=", 2))
                 .map(pair -> pair[0] + "=" + (pair[1].matches("[\\w.,:\\[\\]-]*") ? pair[1] : quoted(pair[1])));
     }

@@ -119,7 +119,8 @@ final class FollowCommands {
         } finally {
             ImportCommand.clearStatus(call.caller());
         }
-        call.output().text(dsn.uri(), Json.object().with("uri", dsn.uri()));
+        String uri = dsn.printedUri(call);
+        call.output().text(uri, Json.object().with("uri", uri));
     }
 
     private static void check(Call call, Following following) {

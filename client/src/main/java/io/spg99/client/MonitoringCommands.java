@@ -26,6 +26,7 @@ final class MonitoringCommands {
     private static final String[] RUNNING = {
         "ID=id",
         "USER=user",
+        "APPLICATION=application",
         "STATE=state",
         "STARTED=started_at",
         "WAITS FOR=waits_for",

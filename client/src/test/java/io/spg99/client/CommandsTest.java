@@ -507,8 +507,9 @@ class CommandsTest {
     @CsvSource(delimiter = '|', textBlock = """
                     uri        | postgres://tnt_a:geheim@db.example:6432/shop?sslmode=require
                     env        | PGPASSWORD=geheim
+                    env        | DATABASE_URL='postgres://tnt_a:geheim@db.example:6432/shop?sslmode=require'
                     jdbc       | jdbc:postgresql://db.example:6432/shop?user=tnt_a&password=geheim&sslmode=require
-                    node       | shop?sslmode=require&uselibpqcompat=true
+                    node       | ssl: { ca: `-----BEGIN CERTIFICATE-----
                     python     | psycopg.connect("postgres://tnt_a:geheim@db.example:6432/shop?sslmode=require")
                     go         | pgx.Connect(context.Background(), "postgres://tnt_a:geheim@db.example:6432/shop?sslmode=require")
                     pgpass     | db.example:6432:shop:tnt_a:geheim

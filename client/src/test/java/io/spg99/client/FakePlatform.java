@@ -50,7 +50,8 @@ final class FakePlatform implements AutoCloseable {
     final List<String> reads = new ArrayList<>();
 
     /** Given in place of any other answer, by path. */
-    final Map<String, Api.Answer> answers = new HashMap<>();
+    final Map<String, Api.Answer> answers = new HashMap<>(Map.of(
+            "/v2/ca.crt", new Api.Answer(200, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")));
 
     /** Answers a request in place of this class, unless it returns empty. */
     interface Routes {

@@ -1,10 +1,9 @@
 // What can be done to a database, wherever it is shown.
 
-import { html } from 'lit-html';
 import { pathOf, post } from './api.js';
 import { profileText } from './profiles.js';
 import { may } from './rights.js';
-import { ask, attempt, say } from './ui.js';
+import { attempt, say } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -37,24 +36,12 @@ export function wake(database) {
 
 /** @param {Database} database */
 export function stop(database) {
-  return attempt(async () => {
-    await post(`${pathOf(database)}/stop`);
-    say(t('falling_asleep', database));
-  });
+  return attempt(async () => (await import('./stopping.js')).stopOrAsk(database));
 }
 
 /** @param {Database} database */
 export function askToRestart(database) {
-  ask({
-    title: t('restart_title', database),
-    action: t('restart'),
-    dangerous: true,
-    view: () => html`<p>${t('restart_hint')}</p>`,
-    work: async () => {
-      await post(`${pathOf(database)}/restart`);
-      say(t('restarted', database));
-    },
-  });
+  return attempt(async () => (await import('./stopping.js')).askToRestart(database));
 }
 
 /**

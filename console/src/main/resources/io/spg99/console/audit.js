@@ -4,8 +4,9 @@ import { html, nothing } from 'lit-html';
 import { get } from './api.js';
 import { count, moment } from './format.js';
 import { emptyView, failedView, listView, loadingView, update } from './ui.js';
-import { t } from './words.js';
+import { hasText, t } from './words.js';
 import './words-audit.js';
+import './words-settings.js';
 
 /**
  * @typedef {object} Entry
@@ -27,6 +28,9 @@ import './words-audit.js';
  */
 
 const PAGE_SIZE = 100;
+
+/** These fields carry SQL, whose commands the entry names. */
+const CARRIERS = ['query', 'queries', 'script', 'params'];
 
 const HEADINGS = ['audit_action', 'audit_object', 'api_key', 'audit_origin', 'audit_result', 'when'];
 
@@ -124,7 +128,7 @@ function cells(entry) {
   const object = [entry.tenant, entry.database, entry.target].filter(Boolean).join(' / ');
   const address = entry.forwarded_for ? t('audit_proxy', { client: entry.forwarded_for, proxy: entry.address }) : entry.address;
   return [
-    html`${entry.action}${details(entry).map((line) => html`<small>${line}</small>`)}`,
+    html`<span title=${entry.action}>${hasText(`audit_${entry.action}`) ? t(`audit_${entry.action}`) : entry.action}</span>${details(entry).map((line) => html`<small>${line}</small>`)}`,
     object ? html`<span class="text">${object}</span>` : '',
     html`<span class="text" title=${entry.key_id ?? nothing}>${entry.key_name ?? t('audit_no_key')}</span>`,
     html`${t(`via_${entry.client}`)}<small>${address}</small>`,
@@ -134,12 +138,17 @@ function cells(entry) {
   ];
 }
 
+/** @param {string} name of a field of the API */
+function readable(name) {
+  return name === 'commands' ? t('audit_commands') : name.replaceAll('_', ' ');
+}
+
 /** A changed setting is shown with its old and new value, and not again as a field. @param {Entry} entry */
 function details({ changes, fields }) {
   return [
-    ...changes.map(({ setting, from, to }) => `${setting}: ${from} → ${to}`),
+    ...changes.map(({ setting, from, to }) => `${hasText(setting) ? t(setting) : readable(setting)}: ${from} → ${to}`),
     ...fields
-      .filter(({ name }) => name !== 'id' && !changes.some(({ setting }) => setting === name))
-      .map(({ name, value }) => (value === null ? name : `${name}: ${value}`)),
+      .filter(({ name }) => name !== 'id' && !CARRIERS.includes(name) && !changes.some(({ setting }) => setting === name))
+      .map(({ name, value }) => (value === null ? readable(name) : `${readable(name)}: ${value}`)),
   ];
 }

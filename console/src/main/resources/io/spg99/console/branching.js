@@ -2,16 +2,18 @@
 
 import { html, nothing } from 'lit-html';
 import { NAME } from './actions.js';
-import { addressOf, patch, pathOf, post, remove } from './api.js';
+import { addressOf, get, patch, pathOf, post, remove } from './api.js';
+import { access, certificateNote, plainUrl } from './connect.js';
 import { branchPoint, broughtBackView, momentView } from './history-texts.js';
 import { isPreview, PREVIEW_LIFE_MS, previewName } from './lineage.js';
 import { NOW } from './moments.js';
-import { awaitEnd, settled } from './outcome.js';
+import { awaitEnd, cancel, settled } from './outcome.js';
 import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
 import { offeredVersions, versionOf, versionView } from './versions.js';
 import { t } from './words.js';
 import './words-access.js';
+import './words-operations.js';
 
 /** @typedef {import('./types.js').Database} Database */
 /** @typedef {import('./moments.js').Moment} Moment */
@@ -27,16 +29,21 @@ let lastPreview;
  * @param {Database} parent
  * @param {Moment} moment
  * @param {{name: string, life: string, keepPasswords: boolean, preparation?: object, version?: number}} branch an empty life never ends
+ * @param {AbortSignal} [cancelled]
  * @returns {Promise<Branch>} as soon as it can be used
  */
-async function create(parent, { at }, { name, life, keepPasswords, preparation, version }) {
+async function create(parent, { at }, { name, life, keepPasswords, preparation, version }, cancelled) {
   const made = await post(`/v2/tenants/${encodeURIComponent(parent.tenant)}/dbs`, {
     name,
     from: { database: parent.name, at, keep_passwords: keepPasswords, ...preparation },
     expires_at: life || null,
     postgres_version: version,
   });
-  const record = await awaitEnd(made);
+  // A cancellation that fails is sent again, until the operation has ended in one way or the other.
+  const record = await awaitEnd(made, () => cancelled?.aborted && cancel(made.operation_id).catch(() => {}));
+  if (record?.state === 'cancelled') {
+    cancelled?.throwIfAborted();
+  }
   if (record && record.state !== 'succeeded') {
     throw new Refusal(t('branch_failed', { why: record.error ?? '' }));
   }
@@ -61,6 +68,7 @@ export function askToBranch(parent, moment = NOW) {
   const redraw = ask({
     title: t('branch_title', parent),
     action: t('create'),
+    stoppable: true,
     view: () => html`<p>${momentView(moment)}</p>
       <label>${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" autofocus /><small>${t('name_rule')}</small></label>
       <label
@@ -70,10 +78,16 @@ export function askToBranch(parent, moment = NOW) {
         </select></label
       >
       ${versionView(t('version_of_parent'), higher)} ${keepPasswordsView()} ${preparationView()}`,
-    work: async (form) => {
+    work: async (form, cancelled) => {
       const [name, life] = ['name', 'life'].map((field) => String(form.get(field)));
       const keepPasswords = form.has('keep_passwords');
-      showBranch(await create(parent, moment, { name, life, keepPasswords, preparation: preparationOf(form), version: versionOf(form) }));
+      const branch = await create(parent, moment, { name, life, keepPasswords, preparation: preparationOf(form), version: versionOf(form) }, cancelled);
+      const credentials = await get(`${pathOf(branch)}/credentials`).catch(() => undefined);
+      if (cancelled.aborted) {
+        await takeBack(branch);
+        throw cancelled.reason;
+      }
+      showBranch(branch, credentials && access(credentials, branch.name, false));
     },
   });
   offeredVersions().then(({ postgres_versions: versions = [] }) => {
@@ -83,14 +97,22 @@ export function askToBranch(parent, moment = NOW) {
   });
 }
 
-/** @param {Branch} branch */
-function showBranch(branch) {
+/** Removes a branch that became ready before its cancellation arrived. @param {Branch} branch */
+async function takeBack(branch) {
+  await remove(`${pathOf({ ...branch, name: branch.id })}?purge=true`).catch(() => {
+    throw new Refusal(t('op_too_late', branch));
+  });
+}
+
+/** @param {Branch} branch @param {import('./connect.js').Access} [login] */
+function showBranch(branch, login) {
+  const dsn = login ? plainUrl(login) : branch.dsn;
   ask({
     title: t('created_database', branch),
     action: t('branch_open'),
     dismiss: () => t('close'),
-    view: () => html`<div class="code"><pre tabindex="0">${branch.dsn.replace(/(?<=\/\/[^:]+:)[^@]+/, '••••••••')}</pre>${copyButton(branch.dsn)}</div>
-      <p>${t('branch_dsn')}</p> ${broughtBackView(branch.brought_back)}
+    view: () => html`<div class="code"><pre tabindex="0">${dsn.replace(/(?<=\/\/[^:]+:)[^@]+/, '••••••••')}</pre>${copyButton(dsn)}</div>
+      <p>${t('branch_dsn')} ${login ? certificateNote(login) : nothing}</p> ${broughtBackView(branch.brought_back)}
       ${branch.losses?.some(({ kind }) => kind === 'jobs') ? html`<p>${t('branch_jobs_off')}</p>` : nothing}`,
     work: async () => {
       location.hash = addressOf(branch);

@@ -18,6 +18,7 @@ import './words-clients.js';
  * @property {string} role
  * @property {string} address
  * @property {string} application_name
+ * @property {boolean} [platform]
  * @property {string} state
  * @property {string} pool_mode
  * @property {string[]} pinned
@@ -36,13 +37,16 @@ function timeView(time) {
   return html`<time datetime=${time} title=${moment(time)}>${ago(time)}</time>`;
 }
 
-/** @param {{role?: string, address?: string, application_name?: string}} client */
-function originView({ role, address, application_name }) {
-  return html`<b>${application_name || t('client_unnamed')}</b> · <code>${role}</code> · ${address}`;
+/** The platform's sessions use the tenant's login and the caller's address, which would suggest a client of the user. @param {Partial<Client>} client */
+function originView({ role, address, application_name, platform }) {
+  return platform ? html`<b>${application_name}</b>` : html`<b>${application_name || t('client_unnamed')}</b> · <code>${role}</code> · ${address}`;
 }
 
 /** @param {AwakeCause} cause */
-function causeText({ reason, interval_seconds: seconds }) {
+function causeText({ reason, interval_seconds: seconds, platform }) {
+  if (platform) {
+    return t('awake_platform');
+  }
   if (seconds && reason !== 'job') {
     return seconds === 1 ? t('awake_continuous') : t('awake_repeats', { seconds: count(seconds) });
   }
@@ -54,6 +58,13 @@ function jobView({ reason, message }) {
   return reason === 'job' ? html`<small lang="en">${message}</small>` : nothing;
 }
 
+/** @param {AwakeCause[]} causes */
+export function causesView(causes) {
+  return causes.map(
+    (cause) => html`<p>${causeText(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : jobView(cause)}</p>`,
+  );
+}
+
 /** @param {AwakeCause[]} [causes] */
 export function awakeView(causes) {
   if (!causes?.length || isLost()) {
@@ -61,7 +72,7 @@ export function awakeView(causes) {
   }
   return html`<section class="card awake">
     <h2>${t('awake_because')}</h2>
-    ${causes.map((cause) => html`<p>${causeText(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : jobView(cause)}</p>`)}
+    ${causesView(causes)}
   </section>`;
 }
 
@@ -123,7 +134,8 @@ export class ClientsPage {
 
   /** @param {Client} client */
   row(client) {
-    const tags = client.pool_mode === 'session' ? [t('client_session_mode'), ...client.pinned] : client.pinned;
+    const mode = client.platform ? 'client_platform' : client.pool_mode === 'session' && 'client_session_mode';
+    const tags = mode ? [t(mode), ...client.pinned] : client.pinned;
     return [
       client.application_name || html`<span class="hint">${t('client_unnamed')}</span>`,
       client.role,
@@ -141,9 +153,10 @@ export class ClientsPage {
     }
     const { items, total, missing_gateways } = this.page;
     const rows = items.map((client) => this.row(client));
+    const ids = items.map(({ id }) => id);
     return html`${awakeView(this.host.database?.awake_because)}
       ${missing_gateways ? html`<p class="problem">${t('clients_missing')}</p>` : nothing}
-      ${total ? listView(HEADINGS, rows) : html`<section class="card"><p class="hint">${t('clients_none')}</p></section>`}
+      ${total ? listView(HEADINGS, rows, ids) : html`<section class="card"><p class="hint">${t('clients_none')}</p></section>`}
       ${this.after || items.length < total ? this.pagesView(items, total) : nothing}`;
   }
 

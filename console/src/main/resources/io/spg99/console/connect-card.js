@@ -52,7 +52,7 @@ export class ConnectCard {
         <label class="check"><input type="checkbox" .checked=${this.verified} @change=${set({ verified: !this.verified })} />${t('verify_ca')}</label>
         <button class="quiet small" @click=${set({ shown: !this.shown })}>${t(this.shown ? 'hide_password' : 'show_password')}</button>
       </div>
-      ${this.verified ? html`<p class="hint">${t('verify_hint')} <a href="/v2/ca.crt" download=${CA_FILE}>${t('download_ca')}</a></p>` : nothing}
+      ${this.verified && this.credentials.ca_certificate ? html`<p class="hint">${t('verify_hint')} <a href="/v2/ca.crt" download=${CA_FILE}>${t('download_ca')}</a></p>` : nothing}
       ${
         database.parent
           ? html`<div class="row">

@@ -46,6 +46,8 @@ export async function askToDelete(database, then) {
     keeping,
     database.import?.status === 'following' && (await import('./moving-in.js')).deleteWarning(database),
     connections > 0 && t('delete_connected', { count: connections }),
+    database.slots?.length && t('delete_slots', { names: database.slots.map(({ name }) => name).join(', ') }),
+    database.next_job_at && t('delete_jobs'),
     branches.total > 0 && t('delete_keeps_branches', { count: branches.total }),
     t('delete_confirm', database),
   ];

@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, patch, pathOf } from './api.js';
 import { ago, count, milliseconds, moment } from './format.js';
+import { askToSchedule, askToUnschedule, setActive } from './job-changes.js';
 import { may } from './rights.js';
 import { ask, attempt, emptyView, failedView, listView, loadingView, say, update } from './ui.js';
 import { hasText, t } from './words.js';
@@ -122,8 +123,23 @@ export class JobsPage {
       run
         ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en">${run.message}</code>` : nothing}`
         : t('not_yet'),
-      run ? html`<button class="quiet small" @click=${() => attempt(() => this.showRuns(job))}>${t('job_runs')}</button>` : nothing,
+      this.actionsView(job),
     ];
+  }
+
+  /** @param {Job} job */
+  actionsView(job) {
+    const name = nameOf(job);
+    /** @param {string} word @param {() => Promise<void>} action @param {string} [style] */
+    const button = (word, action, style = '') =>
+      html`<button class="quiet small ${style}" aria-label="${t(word)}: ${name}" @click=${() => attempt(action)}>${t(word)}</button>`;
+    const switchOver = async () => {
+      await setActive(this.path, job.id, !job.active);
+      say(t(job.active ? 'job_paused' : 'job_resumed', { name }));
+      await this.read();
+    };
+    return html`${job.last_run ? button('job_runs', () => this.showRuns(job)) : nothing} ${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
+      ${button('delete', async () => askToUnschedule(this.path, { id: job.id, name }, () => this.read()), 'bad')}`;
   }
 
   view() {
@@ -153,17 +169,19 @@ export class JobsPage {
     if (!this.page) {
       return this.isLoading ? loadingView() : this.asleepView();
     }
-    const { installed, time_zone: zone, items, total } = this.page;
+    const { page } = this;
+    const { time_zone: zone, items, total } = page;
+    const create = html`<button class="primary" @click=${() => askToSchedule(this.path, page, () => this.read())}>${t('job_create')}</button>`;
     if (total === 0) {
-      const example = `${installed ? '' : 'CREATE EXTENSION pg_cron; '}SELECT cron.schedule('nightly', '0 3 * * *', 'ANALYZE');`;
-      return emptyView(t('jobs_none'), html`${t('jobs_example')} <code>${example}</code>`);
+      return emptyView(t('jobs_none'), t('jobs_none_hint'), create);
     }
     const rows = items.map((job) => this.row(job));
+    const ids = items.map(({ id }) => id);
     return html`<div class="row">
         <span class="hint">${t('jobs_zone', { zone })}</span>
-        <button class="quiet small" ?disabled=${this.isLoading} @click=${() => this.read()}>${t('jobs_reload')}</button>
+        <span><button class="quiet" @click=${() => this.read()}>${t('jobs_reload')}</button> ${create}</span>
       </div>
-      <div class="jobs">${listView(HEADINGS, rows)}</div>
+      <div class="jobs">${listView(HEADINGS, rows, ids)}</div>
       ${total > LIMIT || this.offset > 0 ? this.pagesView(items.length, total) : nothing}`;
   }
 

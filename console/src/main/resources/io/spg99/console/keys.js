@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { get, post, remove } from './api.js';
 import { ago, moment } from './format.js';
 import { holder, mayManageKeys, PERMISSIONS } from './rights.js';
-import { ask, copyButton, failedView, loadingView, say, update } from './ui.js';
+import { ask, byKey, copyButton, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
 
@@ -46,11 +46,11 @@ export class KeysPage {
             <thead>
               <tr>
                 <th>${t('name')}</th><th>${t('scope')}</th><th class="wide">${t('permissions')}</th>
-                <th class="wide">${t('last_used')}</th><th class="wide">${t('expires')}</th><th></th>
+                <th class="wide">${t('last_used')}</th><th class="wide">${t('expires')}</th><th><span class="unseen">${t('actions')}</span></th>
               </tr>
             </thead>
             <tbody>
-              ${this.found.items.map((key) => this.rowView(key))}
+              ${byKey(this.found.items, ({ id }) => id, (key) => this.rowView(key))}
             </tbody>
           </table>`
         : this.problem
@@ -74,7 +74,7 @@ export class KeysPage {
       <td class="wide">${key.expires_at ? moment(key.expires_at) : '∞'}</td>
       <td class="actions">
         ${mayManageKeys() && key.id !== holder().id
-          ? html`<button class="quiet small bad" @click=${() => this.revoke(key)}>${t('revoke')}</button>`
+          ? html`<button class="quiet small bad" aria-label="${t('revoke')}: ${key.name}" @click=${() => this.revoke(key)}>${t('revoke')}</button>`
           : nothing}
       </td>
     </tr>`;
@@ -101,7 +101,9 @@ export class KeysPage {
           ? html`<label>${t('key_parent')}<input name="database" required autocomplete="off" spellcheck="false" /><small>${t('key_parent_hint')}</small></label>`
           : html`<fieldset>
                 <legend>${t('permissions')}</legend>
-                ${PERMISSIONS.filter((permission) => scope !== 'tenant' || permission !== 'can_create_tenant').map(
+                ${byKey(
+                  PERMISSIONS.filter((permission) => scope !== 'tenant' || permission !== 'can_create_tenant'),
+                  (permission) => permission,
                   (permission) => html`<label class="check"><input type="checkbox" name="permissions" value=${permission} />${t(permission)}</label>`,
                 )}
               </fieldset>`}
@@ -132,7 +134,7 @@ export class KeysPage {
       title: t('revoke_key', key),
       action: t('revoke'),
       dangerous: true,
-      view: () => html`<p>${t('revoke_hint')}</p>`,
+      view: () => html`<p>${t('revoke_hint')} ${t(key.database ? 'revoke_branches' : 'revoke_sessions')}</p>`,
       work: async () => {
         await remove(`/v2/keys/${key.id}`);
         say(t('revoked', key));

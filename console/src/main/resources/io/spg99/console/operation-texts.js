@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { cancel, mayCancel } from './outcome.js';
 import { may, mayManageNodes } from './rights.js';
-import { ask, say } from './ui.js';
+import { ask, attempt, say } from './ui.js';
 import { hasText, t } from './words.js';
 import './words-operations.js';
 
@@ -36,6 +36,17 @@ function askToCancel({ id, tenant, database, target }, title) {
   });
 }
 
+/**
+ * Shows in a dialog that its operation runs. The dialog's own button only closes it, so this one cancels the operation.
+ *
+ * @param {string} text
+ * @param {string | null | undefined} id of the operation, once the API has accepted it
+ */
+export function runningView(text, id) {
+  return html`<progress aria-label=${t('op_running')}></progress><p class="hint">${text}</p>
+    ${id ? html`<button type="button" class="quiet" @click=${() => attempt(() => cancel(id))}>${t('op_cancel')}</button>` : nothing}`;
+}
+
 /** Shows how to go back from an upgrade, and which indexes may need work. @param {import('./types.js').Operation} operation */
 export function upgradedView({ tenant, database, upgrade }) {
   if (!upgrade) {
@@ -52,8 +63,14 @@ export function upgradedView({ tenant, database, upgrade }) {
 export function lossesView(title, losses) {
   // The other kinds are objects that stay in an upgrade or a change of build, but behave differently.
   const lost = losses.filter(({ kind }) => hasText(`loss_${kind}`));
-  const affected = losses.filter((loss) => !lost.includes(loss));
-  return html`${listView(title, lost)} ${listView(t('losses_other'), affected)}`;
+  const affected = losses.filter((loss) => !lost.includes(loss) && loss.kind !== 'jobs');
+  return html`${listView(title, lost)} ${listView(t('losses_other'), affected)}
+    ${stopsJobs(losses) ? html`<div class="losses">${t('losses_jobs')}</div>` : nothing}`;
+}
+
+/** @param {import('./types.js').Loss[]} losses */
+export function stopsJobs(losses) {
+  return losses.some(({ kind }) => kind === 'jobs');
 }
 
 /** @param {string} title @param {import('./types.js').Loss[]} losses */

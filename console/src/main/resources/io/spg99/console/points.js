@@ -8,7 +8,7 @@ import { localText } from './local-time.js';
 import { awaitEnd } from './outcome.js';
 import { expiryOf } from './retention.js';
 import { may } from './rights.js';
-import { ask, Refusal, update, why } from './ui.js';
+import { ask, byKey, Refusal, update, why } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./moments.js').Moment} Moment */
@@ -111,7 +111,7 @@ export class RestorePoints {
     </li>`;
     return html`<section class="card points">
       <h2>${t('points')}</h2>
-      <ol class="events">${this.points?.map(rowView)}</ol>
+      <ol class="events">${byKey(this.points ?? [], ({ name }) => name, rowView)}</ol>
       ${this.points?.length === 0 ? html`<p class="hint">${t('no_points')}</p>` : nothing}
       ${this.problem ? html`<p class="problem">${why(this.problem)}</p>` : nothing}
     </section>`;

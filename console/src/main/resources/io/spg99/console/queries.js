@@ -6,7 +6,7 @@ import { isLost } from './contact.js';
 import { ago, count, milliseconds, moment } from './format.js';
 import { withStyle } from './later.js';
 import { may } from './rights.js';
-import { attempt, emptyView, failedView, loadingView, say, update } from './ui.js';
+import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-monitoring.js';
 
@@ -94,12 +94,26 @@ export class QueriesPage {
   }
 
   /** @param {RunningQuery} query */
-  cancel(query) {
-    return attempt(async () => {
-      await post(`${this.path}/${encodeURIComponent(query.id)}/cancel`);
-      say(t(query.state === 'active' ? 'query_cancelled' : 'session_ending'));
-      await this.load();
-    });
+  async cancel(query) {
+    await post(`${this.path}/${encodeURIComponent(query.id)}/cancel`);
+    say(t(query.state === 'active' ? 'query_cancelled' : 'session_ending'));
+    await this.load();
+  }
+
+  /** A session without a running statement can only be ended. @param {RunningQuery} query */
+  cancelButton(query) {
+    if (query.state === 'active') {
+      return html`<button class="quiet small bad" @click=${() => attempt(() => this.cancel(query))}>${t('cancel_query')}</button>`;
+    }
+    const askToEnd = () =>
+      ask({
+        title: t('end_session_title', query),
+        action: t('end_session'),
+        dangerous: true,
+        view: () => html`<p><b>${query.application}</b> <code>${query.user}</code></p><p>${t('end_session_hint')}</p>`,
+        work: () => this.cancel(query),
+      });
+    return html`<button class="quiet small bad" @click=${askToEnd}>${t('end_session')}</button>`;
   }
 
   /** @param {string} text of a statement */
@@ -138,16 +152,18 @@ export class QueriesPage {
       <h2>${t('running_now')}</h2>
       ${running.length === 0 ? html`<p class="hint">${t(awake ? 'nothing_runs' : 'nothing_runs_asleep')}</p>` : nothing}
       <ol class="statements">
-        ${running.map(
+        ${byKey(
+          running,
+          ({ id }) => id,
           (query) => html`<li>
             <code>${query.query}</code>
             <small>
               <time datetime=${query.started_at} title=${moment(query.started_at)}>${ago(query.started_at)}</time>
-              <span>${t('process', query)}</span> <span>${query.user}</span> <span>${query.application}</span> <span class="tag">${query.state}</span>
+              <span>${t('process', query)}</span> <span>${query.user}</span> <span class=${query.platform ? 'tag' : ''}>${query.application}</span> <span class="tag">${query.state}</span>
               ${query.waits_for ? html`<span class="tag">${query.waits_for}</span>` : nothing}
             </small>
             ${blockingView(query, running)}
-            ${may('can_scale') ? html`<button class="quiet small bad" @click=${() => this.cancel(query)}>${t(query.state === 'active' ? 'cancel_query' : 'end_session')}</button>` : nothing}
+            ${may('can_scale') ? this.cancelButton(query) : nothing}
           </li>`,
         )}
       </ol>
@@ -170,7 +186,9 @@ export class QueriesPage {
       <thead>
         <tr>
           <th scope="col">${t('statement')}</th>
-          ${columns.map(
+          ${byKey(
+            columns,
+            (column) => column,
             (column) =>
               html`<th scope="col" aria-sort=${column === sorted ? 'descending' : nothing}>
                 <button @click=${sortBy(column)}>${t(`q_${column}`)}</button>
@@ -180,7 +198,9 @@ export class QueriesPage {
         </tr>
       </thead>
       <tbody>
-        ${rows.map(
+        ${byKey(
+          rows,
+          ({ id }) => id,
           (item) =>
             html`<tr>
               <td><code title=${item.query}>${item.query}</code></td>

@@ -1,14 +1,15 @@
 // Confirms and runs a restore, or a reset from the parent.
 
 import { html, nothing } from 'lit-html';
-import { ApiError, get, pathOf, post } from './api.js';
+import { ApiError, get, patch, pathOf, post } from './api.js';
 import { keepPasswordsView } from './branching.js';
 import { count } from './format.js';
 import { broughtBackView, momentView, undoTimeText } from './history-texts.js';
 import { laterWorkView } from './later-work.js';
-import { lossesView } from './operation-texts.js';
+import { lossesView, runningView, stopsJobs } from './operation-texts.js';
 import { awaitEnd, settled } from './outcome.js';
 import { preparationOf, scriptView } from './preparing.js';
+import { may } from './rights.js';
 import { ask, Refusal, say, why } from './ui.js';
 import { t } from './words.js';
 
@@ -65,6 +66,8 @@ export function askToReset(branch, then) {
 function askToReplace(database, { word, view, fields, body, then }) {
   const { active_connections: connections, history_retention: retention } = database;
   let isRunning = false;
+  /** @type {string | undefined} */
+  let operation;
   /** It is undefined until the API has answered, and null if the API could not say. @type {Loss[] | null | undefined} */
   let expected;
   const checked = get(`${pathOf(database)}/losses?operation=${word}`)
@@ -77,34 +80,65 @@ function askToReplace(database, { word, view, fields, body, then }) {
   const redraw = ask({
     title: t(`${word}_title`, database),
     action: t(word),
-    dismiss: () => t(isRunning ? 'close' : 'cancel'),
     dangerous: true,
     view: () => html`${view()}
       <p>${t(`${word}_clients`)} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
       ${expected === null ? html`<p>${t('losses_unknown')}</p>` : lossesView(t('losses_expected'), expected ?? [])}
+      <p>${t('losses_logins')} ${database.jobs !== false && !stopsJobs(expected ?? []) ? t('losses_jobs_setting') : nothing}</p>
       <p>${t('restore_undo', { retention: undoTimeText(retention) })}</p> ${fields}
-      ${isRunning ? html`<progress aria-label=${t('restore_running')}></progress><p class="hint">${t('restore_running')}</p>` : nothing}`,
+      ${isRunning ? runningView(t('restore_running'), operation) : nothing}`,
     work: async (form) => {
       if (expected === undefined && (await checked)?.length !== 0) {
         throw new Refusal(t('losses_review'));
       }
-      isRunning = true;
-      redraw();
-      const { after, losses } = await restore(database, body(form)).finally(() => (isRunning = false));
-      const done = t(`${word}_done`, database);
-      if (after.brought_back || losses.length > 0) {
-        ask({ title: done, view: () => html`${lossesView(t('losses_had'), losses)} ${broughtBackView(after.brought_back)}` });
-      } else {
-        say(done);
+      /** @param {string} [id] */
+      const showRunning = (id) => {
+        isRunning = true;
+        operation = id;
+        redraw();
+      };
+      showRunning();
+      const outcome = await restore(database, body(form), showRunning).finally(() => (isRunning = false));
+      if (!outcome) {
+        say(t('op_cancel_done'));
+        return;
       }
+      showOutcome(t(`${word}_done`, database), outcome.after, outcome.losses);
       await then(form);
     },
   });
   return redraw;
 }
 
-/** Returns the database when it has its new contents, and what it has lost. @param {Database} database @param {object} body */
-async function restore(database, body) {
+/** @param {string} done @param {Database} database @param {Loss[]} losses */
+function showOutcome(done, database, losses) {
+  if (!database.brought_back && losses.length === 0) {
+    say(done);
+    return;
+  }
+  const jobsOn = {
+    action: t('op_jobs_on'),
+    work: async () => {
+      await patch(pathOf({ ...database, name: database.id }), { jobs: true }, '*');
+      say(t('op_jobs_are_on'));
+    },
+  };
+  ask({
+    title: done,
+    dismiss: () => t('done'),
+    view: () => html`${lossesView(t('losses_had'), losses)} ${broughtBackView(database.brought_back)}`,
+    ...(stopsJobs(losses) && may('can_scale') ? jobsOn : {}),
+  });
+}
+
+/**
+ * Returns the database when it has its new contents, and what it has lost. After a cancellation, it returns nothing.
+ *
+ * @param {Database} database
+ * @param {object} body
+ * @param {(operation?: string) => void} onAccepted
+ */
+async function restore(database, body, onAccepted) {
   /** @type {Database} */
   const before = await get(pathOf(database));
   if (before.id !== database.id) {
@@ -116,7 +150,11 @@ async function restore(database, body) {
     throw isRefused ? error : new Refusal(`${why(error)} ${t('restore_unknown')}`);
   };
   const accepted = await post(`${pathOf(database)}/restore`, body).catch(explain);
+  onAccepted(accepted.operation_id);
   const record = await awaitEnd(accepted).catch(explain);
+  if (record?.state === 'cancelled') {
+    return undefined;
+  }
   if (record && record.state !== 'succeeded') {
     throw new Refusal(t('restore_failed', { why: record.error ?? '' }));
   }

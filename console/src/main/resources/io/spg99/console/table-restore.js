@@ -5,13 +5,15 @@ import { ApiError, get, pathOf, post } from './api.js';
 import { count } from './format.js';
 import { commitMark, momentView } from './history-texts.js';
 import { tablesOf } from './marks.js';
+import { runningView } from './operation-texts.js';
+import { awaitEnd } from './outcome.js';
 import { may } from './rights.js';
-import { ask, Refusal } from './ui.js';
+import { ask, Refusal, say } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {{tenant: string, name: string}} Named */
 /** @typedef {{table: string, rows: number, left_out: {kind: string, name: string, detail: string}[]}} Result */
-/** @typedef {{id: string, state: string, result: Result | null, error: string | null}} TableRestore */
+/** @typedef {{id: string, operation_id?: string, state: string, result: Result | null, error: string | null}} TableRestore */
 
 const POLL_MS = 500;
 
@@ -26,11 +28,12 @@ export function restoreTableButton(database, commit) {
 /** @param {Named} database @param {import('./moments.js').Moment} moment @param {string[]} [tables] suggestions */
 export function askToRestoreTable(database, moment, tables = []) {
   let isRunning = false;
+  /** @type {string | undefined} */
+  let operation;
   let isPublished = false;
   const redraw = ask({
     title: t('table_restore'),
     action: t('restore'),
-    dismiss: () => t(isRunning ? 'close' : 'cancel'),
     view: () => html`<p>${momentView(moment)}</p>
       <label
         >${t('table_old')}<input name="table" value=${tables.length === 1 ? tables[0] : ''} list="old-tables" required autofocus autocomplete="off" spellcheck="false"
@@ -38,12 +41,21 @@ export function askToRestoreTable(database, moment, tables = []) {
       <datalist id="old-tables">${tables.map((name) => html`<option value=${name}></option>`)}</datalist>
       <label>${t('table_as')}<input name="as" autocomplete="off" spellcheck="false" /><small>${t('table_as_hint')}</small></label>
       ${isPublished ? html`<label class="check"><input type="checkbox" name="allow_published" />${t('table_published')}</label>` : nothing}
-      <p class="hint">${t(isRunning ? 'table_running' : 'table_hint')}</p>`,
+      ${isRunning ? runningView(t('table_running'), operation) : html`<p class="hint">${t('table_hint')}</p>`}`,
     work: async (form) => {
-      isRunning = true;
-      redraw();
+      /** @param {string} [id] */
+      const showRunning = (id) => {
+        isRunning = true;
+        operation = id;
+        redraw();
+      };
+      showRunning();
       const body = { table: form.get('table'), at: moment.at, as: String(form.get('as')).trim() || null, allow_published: form.has('allow_published') };
-      const { result, error } = await restore(database, body).finally(() => (isRunning = false));
+      const { result, error } = await restore(database, body, showRunning).finally(() => (isRunning = false));
+      if (!result && (await awaitEnd({ operation_id: operation }))?.state === 'cancelled') {
+        say(t('op_cancel_done'));
+        return;
+      }
       if (!result) {
         isPublished ||= !!error?.includes('allow_published');
         throw new Refusal(t('table_failed', { why: error ?? '' }));
@@ -53,11 +65,18 @@ export function askToRestoreTable(database, moment, tables = []) {
   });
 }
 
-/** Returns the restore when it has ended. It goes on while the API is away. @param {Named} database @param {object} body */
-async function restore(database, body) {
+/**
+ * Returns the restore when it has ended. It goes on while the API is away.
+ *
+ * @param {Named} database
+ * @param {object} body
+ * @param {(operation?: string) => void} onAccepted
+ */
+async function restore(database, body, onAccepted) {
   const path = `${pathOf(database)}/table-restores`;
   /** @type {TableRestore} */
   let latest = await post(path, body);
+  onAccepted(latest.operation_id);
   while (latest.state === 'running') {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     latest = await get(`${path}/${latest.id}`).catch((error) => {

@@ -7,7 +7,7 @@ import { askByName } from './confirming.js';
 import { moment } from './format.js';
 import * as live from './live.js';
 import { holder, may } from './rights.js';
-import { ask, attempt, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
+import { ask, attempt, byKey, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
 
@@ -83,7 +83,7 @@ export class TenantsPage {
           <tr><th>${t('name')}</th><th class="wide">${t('user')}</th><th class="wide">${t('created')}</th><th><span class="unseen">${t('actions')}</span></th></tr>
         </thead>
         <tbody>
-          ${items.map((tenant) => this.rowView(tenant))}
+          ${byKey(items, ({ id }) => id, (tenant) => this.rowView(tenant))}
         </tbody>
       </table>
       ${total > SHOWN
@@ -105,7 +105,7 @@ export class TenantsPage {
         ${tenant.state === 'deleting'
           ? t('s_deleting')
           : html`${may('can_create_db')
-              ? html`<button class="quiet small" @click=${() => this.show(tenant)}>${t('credentials')}</button>
+              ? html`<button class="quiet small" @click=${() => attempt(() => this.show(tenant))}>${t('credentials')}</button>
                   <button class="quiet small" @click=${() => this.rotate(tenant)}>${t('rotate')}</button>`
               : nothing}
             ${may('can_delete') ? html`<button class="quiet small bad" @click=${() => attempt(() => this.delete(tenant))}>${t('delete')}</button>` : nothing}`}
@@ -139,8 +139,8 @@ export class TenantsPage {
       title: t('rotate_question', tenant),
       action: t('rotate'),
       dangerous: true,
-      view: () => html`<p>${t('rotate_hint')}</p>`,
-      work: async () => showCredentials(tenant.name, await post(`${pathTo(tenant)}/credentials/rotate`)),
+      view: () => html`<p>${t('rotate_tenant_hint')} ${t('rotate_hint')}</p>`,
+      work: async () => showCredentials(tenant.name, await post(`${pathTo({ ...tenant, name: tenant.id })}/credentials/rotate`)),
     });
   }
 
@@ -148,12 +148,14 @@ export class TenantsPage {
   async delete(tenant) {
     const { keepingText, keptText } = await import('./deleting.js');
     // The period is the platform's, so any database that has been created tells it.
-    const { items } = await get(`${pathTo(tenant)}/dbs`).catch(() => ({ items: [] }));
+    const { items, total } = await get(`${pathTo(tenant)}/dbs`).catch(() => ({ items: [] }));
     const sample = items.find((/** @type {{state: string}} */ { state }) => state !== 'creating' && state !== 'deleting');
     const keeping = sample ? await keepingText(sample, 'delete_all') : '';
+    const names = items.slice(0, NAMED).map((/** @type {{name: string}} */ { name }) => name);
+    const doomed = total > 0 ? t('delete_tenant_databases', { count: total, names: names.join(', ') + (total > names.length ? ', …' : '') }) : '';
     askByName({
       title: t('delete_tenant', tenant),
-      hint: `${t('delete_tenant_hint')} ${keeping} ${t('delete_confirm', tenant)}`,
+      hint: `${t('delete_tenant_hint')} ${doomed} ${keeping} ${t('delete_confirm', tenant)}`,
       name: tenant.name,
       work: async () => {
         const { databases = [], databases_not_listed: more = 0 } = await remove(`${pathTo({ ...tenant, name: tenant.id })}?cascade=true`);

@@ -116,7 +116,7 @@
 
 /** @typedef {{name: string, plugin: string, active: boolean, lag_bytes: number, retained_bytes: number, warning: string | null}} Slot */
 
-/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string}} DatabaseCredentials  a branch's own, otherwise the tenant's */
+/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string, ca_certificate?: string, ca_file?: string}} DatabaseCredentials  a branch's own, otherwise the tenant's */
 
 /**
  * @typedef {object} Key
@@ -267,6 +267,7 @@
  * @property {string} id
  * @property {string} user
  * @property {string} application
+ * @property {boolean} [platform]
  * @property {string} state
  * @property {string} started_at
  * @property {number} process
@@ -296,6 +297,7 @@
  * @property {string} [role]
  * @property {string} [address]
  * @property {string} [application_name]
+ * @property {boolean} [platform]
  * @property {string} [last_request_at]
  * @property {number} [interval_seconds]
  */

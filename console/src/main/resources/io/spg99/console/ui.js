@@ -105,7 +105,7 @@ export function messagesView() {
  * @param {object} parts
  * @param {string} parts.title
  * @param {() => unknown} parts.view
- * @param {string} [parts.action] text of the button that sends the form; without one there is only a way out
+ * @param {string} [parts.action] text of the button that sends the form; without one there is only a way out, and any work begins at once
  * @param {() => string} [parts.dismiss] gives the text of the button that closes the dialog while no work runs
  * @param {boolean} [parts.dangerous]
  * @param {boolean} [parts.wide]
@@ -185,6 +185,9 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
   draw();
   dialog.showModal();
   /** @type {HTMLElement | null} */ (dialog.querySelector('[autofocus]'))?.focus();
+  if (work && !action) {
+    dialog.querySelector('form')?.requestSubmit();
+  }
   return draw;
 }
 

@@ -44,6 +44,10 @@ const ACCESS_WORDS = {
     revoke_key: 'Revoke {name}?',
     revoke_hint: 'All further requests with this key will be refused.',
     revoked: '{name} is revoked.',
+    revoke_sessions: 'Browsers that are logged in with it are logged out.',
+    revoke_branches: 'The branches that it has created stay.',
+    rotate_tenant_hint: 'The password changes for all databases of this tenant, except for branches with a password of their own.',
+    delete_tenant_databases: 'Databases: {count} ({names}). Their connections are closed.',
   },
   ru: {
     created_database: '{name} готова к работе.',
@@ -86,6 +90,10 @@ const ACCESS_WORDS = {
     revoke_key: 'Отозвать {name}?',
     revoke_hint: 'Все следующие запросы с этим ключом будут отклонены.',
     revoked: '{name} отозван.',
+    revoke_sessions: 'Браузеры, вошедшие с этим ключом, выйдут из консоли.',
+    revoke_branches: 'Созданные им ветки останутся.',
+    rotate_tenant_hint: 'Пароль сменится у всех баз этого арендатора, кроме веток с собственным паролем.',
+    delete_tenant_databases: 'Баз: {count} ({names}). Их соединения будут закрыты.',
   },
 };
 

@@ -40,6 +40,14 @@ const CLIENT_WORDS = {
     awake_temporary_object: 'A client has a temporary table or another temporary object.',
     awake_hold_cursor: 'A client has a cursor WITH HOLD.',
     awake_pinned: 'A client is pinned to its server connection ({reason}).',
+    client_platform: 'SPG99 itself',
+    awake_platform: 'SPG99 itself has used it, to answer a request.',
+    use_connections: 'Open connections: {count}.',
+    use_unknown: 'The Console could not check who uses the database.',
+    stop_title: 'Stop {name} while it is in use?',
+    stop_hint:
+      'Open transactions are rolled back, and running jobs fail. Sessions with locks or temporary tables end, and really unlogged tables lose their rows. The next statement wakes the database again.',
+    restart_sessions: 'Sessions with locks or temporary tables end, and really unlogged tables lose their rows.',
   },
   ru: {
     client_application: 'Приложение',
@@ -78,6 +86,14 @@ const CLIENT_WORDS = {
     awake_temporary_object: 'У клиента есть временная таблица или другой временный объект.',
     awake_hold_cursor: 'У клиента открыт курсор WITH HOLD.',
     awake_pinned: 'Клиент закреплён за своим серверным соединением ({reason}).',
+    client_platform: 'сама SPG99',
+    awake_platform: 'К базе обращалась сама SPG99, чтобы выполнить запрос.',
+    use_connections: 'Открытых соединений: {count}.',
+    use_unknown: 'Не удалось проверить, кто пользуется базой.',
+    stop_title: 'Остановить {name}, хотя база используется?',
+    stop_hint:
+      'Открытые транзакции откатятся, а выполняемые задания прервутся. Сеансы с блокировками или временными таблицами завершатся, а действительно нежурналируемые таблицы потеряют строки. Следующий запрос снова разбудит базу.',
+    restart_sessions: 'Сеансы с блокировками или временными таблицами завершатся, а действительно нежурналируемые таблицы потеряют строки.',
   },
 };
 

@@ -29,6 +29,8 @@ const DELETING_WORDS = {
     purge_question: 'Purge {name}?',
     purge_hint: 'This permanently removes all its data. To confirm, type {name}.',
     purging: '{name} is being purged.',
+    delete_slots: 'The consumers of its replication slots get no more changes: {names}.',
+    delete_jobs: 'Its scheduled jobs no longer run.',
   },
   ru: {
     delete_kept: 'Базу можно вернуть из списка «Недавно удалённые» ещё {length}. Потом её данные и история исчезнут.',
@@ -56,6 +58,8 @@ const DELETING_WORDS = {
     purge_question: 'Стереть {name}?',
     purge_hint: 'Все данные будут удалены безвозвратно. Для подтверждения введите {name}.',
     purging: 'База {name} стирается.',
+    delete_slots: 'Потребители её слотов репликации перестанут получать изменения: {names}.',
+    delete_jobs: 'Её задания по расписанию перестанут выполняться.',
   },
 };
 

@@ -144,6 +144,8 @@ export default {
   verify_ca: 'Verify the server’s certificate',
   verify_hint: 'Save the platform’s CA certificate as spg99-ca.crt in your program’s working directory.',
   download_ca: 'Download it',
+  ca_needed: 'Node.js needs the CA: save {url} as {file} in your program’s working directory.',
+  ca_elsewhere: 'On another machine, Node.js needs the CA: save {url} there, and name that file in sslrootcert.',
   no_credentials: 'This API key may not see passwords.',
   sql: 'SQL',
   sql_text: 'SQL text',

@@ -39,6 +39,8 @@ const MONITORING_WORDS = {
     no_logs: 'Nothing logged yet',
     no_logs_hint: 'Errors and warnings that clients cause appear here at once. To log slow statements too, run:',
     plan_hint: 'Show the plan without running the statement. This wakes the database.',
+    end_session_title: 'End the session of process {process}?',
+    end_session_hint: 'Its transaction is rolled back, and its locks are released. The client can connect again.',
   },
   ru: {
     statement: 'Запрос',
@@ -76,6 +78,8 @@ const MONITORING_WORDS = {
     no_logs: 'Записей пока нет',
     no_logs_hint: 'Здесь сразу появляются ошибки и предупреждения клиентов. Чтобы записывать и медленные запросы, выполните:',
     plan_hint: 'Показать план, не выполняя запрос. База при этом проснётся.',
+    end_session_title: 'Завершить сеанс процесса {process}?',
+    end_session_hint: 'Его транзакция откатится, а блокировки снимутся. Клиент сможет подключиться снова.',
   },
 };
 

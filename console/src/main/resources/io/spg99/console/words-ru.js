@@ -144,6 +144,8 @@ export default {
   verify_ca: 'Проверять сертификат сервера',
   verify_hint: 'Сохраните сертификат CA платформы как spg99-ca.crt в рабочем каталоге программы.',
   download_ca: 'Скачать',
+  ca_needed: 'Для Node.js нужен CA: сохраните {url} как {file} в рабочем каталоге программы.',
+  ca_elsewhere: 'На другой машине для Node.js нужен CA: сохраните там {url} и укажите этот файл в sslrootcert.',
   no_credentials: 'Этому ключу API пароли не видны.',
   sql: 'SQL',
   sql_text: 'Текст SQL',

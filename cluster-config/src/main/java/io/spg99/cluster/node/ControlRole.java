@@ -32,6 +32,7 @@ import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -276,7 +277,12 @@ final class ControlRole {
                         node.config(), settings.clientBind(), settings.doors().http())
                 .withNodeSecret(AdminAccess.renewNodeSecret(settings.data()));
         ApiSettings chosen = OperatorCertificate.isSet(node.config()) ? plain.withOperatorCertificate() : plain;
-        return settings.member().tls().isPresent() ? chosen.withTls(tls()) : chosen;
+        if (settings.member().tls().isPresent()) {
+            return chosen.withTls(tls());
+        }
+        return InetAddress.getByName(settings.clientBind()).isLoopbackAddress()
+                ? chosen.withLocalCa(node.pki().caCertificate().toAbsolutePath())
+                : chosen;
     }
 
     private SSLContext tls() throws IOException {

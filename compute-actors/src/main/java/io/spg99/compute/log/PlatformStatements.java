@@ -15,6 +15,9 @@ public final class PlatformStatements {
             + "|(?:SELECT pg_catalog\\.set_config\\(\\$1, \\$2, \\$3\\)|SET (?:LOCAL )?statement_timeout = 0"
             + "|DISCARD (?:ALL|SEQUENCES)|RESET ALL)$)";
 
+    /** The library spg99_statistics gives the platform's statements IDs with these upper 32 bits. */
+    public static final long UPPER_ID_BITS = 0x53504739L;
+
     /** As they are sent, or with their constants taken out. */
     private static final Pattern OWN = Pattern.compile(
             "SELECT pg_catalog\\.set_config\\(|SELECT (?:'l'|\\$1), pg_catalog\\.encode\\(|SET (?:LOCAL )?statement_timeout = 0"

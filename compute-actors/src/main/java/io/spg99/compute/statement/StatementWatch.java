@@ -34,8 +34,9 @@ public final class StatementWatch {
     /** The most sessions that are shown. Those that begin a chain of waits come first, and then the oldest transactions. */
     private static final int RUNNING_LIMIT = 50;
 
-    private static final String ID =
-            "pid || '.' || (extract(epoch FROM coalesce(query_start, backend_start)) * 1000000)::bigint";
+    /** It changes when a statement ends, so a late request to cancel that statement does not end its session. */
+    private static final String ID = "pid || '.' || (extract(epoch FROM coalesce("
+            + "CASE WHEN state = 'active' THEN query_start ELSE state_change END, backend_start)) * 1000000)::bigint";
 
     /**
      * The tenant's sessions that are not idle, or that block another one, as an idle session can with an advisory lock.

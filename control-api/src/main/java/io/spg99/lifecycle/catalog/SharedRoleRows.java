@@ -386,6 +386,17 @@ public final class SharedRoleRows {
                         databaseIds));
     }
 
+    /** @param role empty for a role that the database would create */
+    public CompletionStage<RoleReach> reach(String databaseId, Optional<String> role) {
+        return sql.ofDatabase(databaseId).transaction(connection -> {
+            if (role.isPresent()) {
+                return RoleReach.ofRole(connection, databaseId, role.get());
+            }
+            Optional<Sharing> sharing = status(connection, databaseId).map(Status::sharing);
+            return RoleReach.ofNewRole(connection, databaseId, sharing.equals(Optional.of(Sharing.ALL)));
+        });
+    }
+
     /** Returns the names of the first ten databases that the role owns. */
     public CompletionStage<List<String>> ownedBy(String roleId) {
         return sql.query("""

@@ -33,18 +33,21 @@ public final class StatementRows {
                 rows = s.rows + excluded.rows, blocks_read = s.blocks_read + excluded.blocks_read,
                 blocks_hit = s.blocks_hit + excluded.blocks_hit, last_at = excluded.last_at""";
 
+    private static final String OF_CLIENT =
+            "(text !~ ? AND query_id >> 32 <> %d)".formatted(PlatformStatements.UPPER_ID_BITS);
+
     private static final String TOTALS = """
             SELECT query_id, text, calls, total_ms, max_ms, rows, blocks_read, blocks_hit, first_at, last_at
-            FROM catalog.statement WHERE database_id = ? AND (? OR text !~ ?)
-            ORDER BY total_ms DESC, query_id LIMIT ?""";
+            FROM catalog.statement WHERE database_id = ? AND (? OR %s)
+            ORDER BY total_ms DESC, query_id LIMIT ?""".formatted(OF_CLIENT);
 
     private static final String WITHIN = """
             SELECT query_id, text, p.calls, p.total_ms, max_ms, p.rows, p.blocks_read, p.blocks_hit, first_at, last_at
             FROM (SELECT database_id, query_id, sum(calls) AS calls, sum(total_ms) AS total_ms, sum(rows) AS rows,
                     sum(blocks_read) AS blocks_read, sum(blocks_hit) AS blocks_hit
                 FROM catalog.statement_step WHERE database_id = ? AND at >= ? AND at < ? GROUP BY 1, 2) p
-            JOIN catalog.statement USING (database_id, query_id) WHERE ? OR text !~ ?
-            ORDER BY p.total_ms DESC, query_id LIMIT ?""";
+            JOIN catalog.statement USING (database_id, query_id) WHERE ? OR %s
+            ORDER BY p.total_ms DESC, query_id LIMIT ?""".formatted(OF_CLIENT);
 
     /** @param until is not a part of it */
     public record Period(Instant since, Instant until) {}

@@ -9,6 +9,7 @@ import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.postgres.PostgresMajor;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,6 +29,7 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
  * @param nodeSecret       empty: no request can prove access to the node
  * @param operatorCertificate whether clients get the operator's certificate instead of the generated one
  * @param defaults         the values that the operator has chosen for new databases, by the setting's name
+ * @param localCa          the file of the CA's certificate, if only programs on this machine can connect
  */
 public record ApiSettings(
         String host,
@@ -38,7 +40,31 @@ public record ApiSettings(
         Optional<SSLContext> tls,
         Optional<NodeSecret> nodeSecret,
         boolean operatorCertificate,
-        Map<String, String> defaults) {
+        Map<String, String> defaults,
+        Optional<Path> localCa) {
+
+    public ApiSettings(
+            String host,
+            int port,
+            boolean lifecycleActions,
+            Duration idleTimeout,
+            Duration requestTimeout,
+            Optional<SSLContext> tls,
+            Optional<NodeSecret> nodeSecret,
+            boolean operatorCertificate,
+            Map<String, String> defaults) {
+        this(
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                tls,
+                nodeSecret,
+                operatorCertificate,
+                defaults,
+                Optional.empty());
+    }
 
     public ApiSettings(
             String host,
@@ -102,7 +128,8 @@ public record ApiSettings(
                 Optional.of(context),
                 nodeSecret,
                 operatorCertificate,
-                defaults);
+                defaults,
+                localCa);
     }
 
     public ApiSettings withNodeSecret(NodeSecret secret) {
@@ -115,12 +142,27 @@ public record ApiSettings(
                 tls,
                 Optional.of(secret),
                 operatorCertificate,
-                defaults);
+                defaults,
+                localCa);
     }
 
     public ApiSettings withOperatorCertificate() {
         return new ApiSettings(
-                host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, true, defaults);
+                host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, true, defaults, localCa);
+    }
+
+    public ApiSettings withLocalCa(Path file) {
+        return new ApiSettings(
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                tls,
+                nodeSecret,
+                operatorCertificate,
+                defaults,
+                Optional.of(file));
     }
 
     /** Returns the limits of a new database. */

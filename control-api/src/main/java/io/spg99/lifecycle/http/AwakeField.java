@@ -111,10 +111,15 @@ record AwakeField(Catalog catalog, Gateways gateways) {
 
     private static Map<String, Object> entry(AwakeCause cause) {
         ClientOrigin origin = cause.origin();
-        Map<String, Object> json = entry(cause.reason(), "a client " + does(cause) + ": " + origin.describe());
+        Map<String, Object> json = entry(
+                cause.reason(),
+                origin.isOfPlatform()
+                        ? "the platform itself has used it, to answer a request (" + origin.applicationName() + ")"
+                        : "a client " + does(cause) + ": " + origin.describe());
         json.put("role", origin.role());
         json.put("address", origin.address());
         json.put("application_name", origin.applicationName());
+        json.put("platform", origin.isOfPlatform());
         json.put("last_request_at", cause.lastRequestAt());
         cause.clientId().ifPresent(id -> json.put("client_id", id));
         cause.intervalSeconds().ifPresent(seconds -> json.put("interval_seconds", seconds));

@@ -124,6 +124,7 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
         json.put("address", client.origin().address());
         json.put("port", client.port());
         json.put("application_name", client.origin().applicationName());
+        json.put("platform", client.origin().isOfPlatform());
         json.put("state", client.state());
         json.put("pool_mode", client.poolMode());
         json.put("pinned", client.pinned());

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.gateway.client.PlatformSessions;
 import io.spg99.lifecycle.sql.SqlLogin;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -36,6 +37,7 @@ final class ConnectionString {
                 settings.put(nameAndValue[0], decode(nameAndValue[1]));
             }
         }
+        settings.computeIfPresent("application_name", (key, name) -> PlatformSessions.ofClient(name));
         return new SqlLogin(
                 decode(matcher.group("user")),
                 decode(matcher.group("password")),

@@ -24,12 +24,14 @@ final class CredentialRoutes {
     private final ApiSettings settings;
     private final Supplier<String> gatewayAddress;
     private final ClusterNodes nodes;
+    private final Supplier<String> ca;
 
     CredentialRoutes(ApiServices services, ApiSettings settings) {
         this.settings = settings;
         this.catalog = services.catalog();
         this.gatewayAddress = services.gatewayAddress();
         this.nodes = services.nodes();
+        this.ca = services::currentCa;
     }
 
     List<Route> routes() {
@@ -84,6 +86,10 @@ final class CredentialRoutes {
 
     private HttpResponse answer(Map<String, Object> fields) {
         fields.put("gateways", nodes.gateways());
+        if (!settings.operatorCertificate()) {
+            fields.put("ca_certificate", ca.get());
+            settings.localCa().ifPresent(file -> fields.put("ca_file", file.toString()));
+        }
         return Responses.ok(fields);
     }
 

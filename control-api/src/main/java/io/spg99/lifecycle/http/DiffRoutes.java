@@ -87,7 +87,7 @@ final class DiffRoutes {
         this.catalog = services.catalog();
         this.sources = services.sources();
         this.sql = sql;
-        this.jobs = new JobServices(services, sql, "spg99_diff");
+        this.jobs = new JobServices(services, sql, "schema diff");
         this.postgresHome = config.getString("spg99.compute.postgres.home");
     }
 

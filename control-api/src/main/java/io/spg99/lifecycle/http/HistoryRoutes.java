@@ -6,6 +6,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.SlotView;
@@ -18,6 +19,7 @@ import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Preflight;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,31 +82,39 @@ final class HistoryRoutes {
     /** Which logins are lost is known only once the new timeline exists. */
     private CompletionStage<HttpResponse> losses(ApiRequest request) {
         return DatabaseRoutes.findEvenIfOutdated(catalog, request)
-                .thenCompose(found -> services.databases().describe(found.id()).thenApply(reply -> {
-                    String operation = request.query(OPERATION).orElse("restore");
-                    if (operation.equals("delete")) {
-                        return Responses.ok(Map.of(
-                                "losses",
-                                List.of(),
-                                "kept_seconds",
-                                keptFor(reply).map(Duration::toSeconds)));
-                    }
-                    Action action = OPERATIONS.get(operation);
-                    if (action == null) {
-                        throw ApiError.parameter(
-                                OPERATION,
-                                "must be one of restore, reset, build_change, logical_replication_off, delete");
-                    }
-                    DatabaseView view = reply instanceof DatabaseReply.Described now
-                            ? now.view()
-                            : found.row().shown();
-                    ReadersView readers = view.readers();
-                    List<Fact> facts = Fact.ofReplication(
-                                    readers.slots().stream().map(SlotView::name).toList(), readers.subscriptions())
-                            .toList();
-                    return Responses.ok(
-                            Map.of("losses", Preflight.check(action, facts).losses()));
-                }));
+                .thenCompose(found -> services.databases()
+                        .describe(found.id())
+                        .thenCombine(catalog.databases().jobs().mayHaveJobs(found.id()), (reply, mayHaveJobs) -> {
+                            String operation = request.query(OPERATION).orElse("restore");
+                            if (operation.equals("delete")) {
+                                return Responses.ok(Map.of(
+                                        "losses",
+                                        List.of(),
+                                        "kept_seconds",
+                                        keptFor(reply).map(Duration::toSeconds)));
+                            }
+                            Action action = OPERATIONS.get(operation);
+                            if (action == null) {
+                                throw ApiError.parameter(
+                                        OPERATION,
+                                        "must be one of restore, reset, build_change, logical_replication_off, delete");
+                            }
+                            DatabaseView view = reply instanceof DatabaseReply.Described now
+                                    ? now.view()
+                                    : found.row().shown();
+                            ReadersView readers = view.readers();
+                            List<Fact> facts = new ArrayList<>(Fact.ofReplication(
+                                            readers.slots().stream()
+                                                    .map(SlotView::name)
+                                                    .toList(),
+                                            readers.subscriptions())
+                                    .toList());
+                            if (mayHaveJobs && JobSetting.isOn(view.more())) {
+                                facts.add(new Fact.Jobs(found.tenant().name(), view.name()));
+                            }
+                            return Responses.ok(Map.of(
+                                    "losses", Preflight.check(action, facts).losses()));
+                        }));
     }
 
     /** The database's actor is asked, because only the compute nodes read the setting. */

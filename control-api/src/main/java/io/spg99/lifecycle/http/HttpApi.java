@@ -70,16 +70,16 @@ public final class HttpApi {
         this.requestServices = requestServices;
     }
 
-    /** @param applicationName of the sessions that the operations open */
+    /** @param purpose of the sessions that the operations open */
     static DatabaseOperations operations(
-            ApiServices services, ApiSettings settings, SqlRoutes sql, Config config, String applicationName) {
+            ApiServices services, ApiSettings settings, SqlRoutes sql, Config config, String purpose) {
         return new DatabaseOperations(new OperationServices(
                 services.catalog(),
                 services.databases(),
                 services.histories(),
                 services.secrets(),
                 new Placement(services.catalog().groups(), services.health().groups()),
-                new JobServices(services, sql, applicationName),
+                new JobServices(services, sql, purpose),
                 RoleListener.all(sql.system()),
                 services.nodes()::membersWithout,
                 () -> services.nodes().all().size() == 1,
@@ -96,7 +96,7 @@ public final class HttpApi {
     /** Those that {@code openapi.json} describes. */
     static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql, Config config) {
         EventStreams streams = new EventStreams(services.catalog());
-        DatabaseOperations operations = operations(services, settings, sql, config, "spg99_build_change");
+        DatabaseOperations operations = operations(services, settings, sql, config, "check before a change");
         Gateways gateways = new Gateways(sql.system(), services.nodes());
         return Stream.of(
                         new SystemRoutes(services.health(), services.meters(), services::currentCa).routes(),
@@ -116,6 +116,7 @@ public final class HttpApi {
                                 .routes(new AwakeField(services.catalog(), gateways)),
                         new ClientRoutes(services.catalog(), gateways).routes(),
                         new CredentialRoutes(services, settings).routes(),
+                        new RoleSharingRoutes(services.catalog()).routes(),
                         new HistoryRoutes(services, operations).routes(),
                         new UpgradeRoutes(operations, new DatabaseAnswers(services)).routes(),
                         new RestorePointRoutes(services).routes(),
@@ -166,7 +167,7 @@ public final class HttpApi {
                 .toList();
         CatalogRequestServices requests = new CatalogRequestServices(system, services);
         new SiblingApi(
-                        operations(services, settings, sql, system.settings().config(), "spg99-sibling"),
+                        operations(services, settings, sql, system.settings().config(), "statement about a database"),
                         requests.statements())
                 .serve(system, services);
         return new HttpApi(system, settings, routes, requests);

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.gateway.client.PlatformSessions;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.job.GatewayTunnel;
@@ -30,12 +31,12 @@ final class JobServices implements OwnerSessions {
     private final String name;
     private final Jobs jobs;
 
-    /** @param name of the jobs' threads, and their application_name */
-    JobServices(ApiServices services, SqlRoutes sql, String name) {
+    /** @param purpose what the user is shown as the reason of the sessions, such as {@code schema diff} */
+    JobServices(ApiServices services, SqlRoutes sql, String purpose) {
         this.services = services;
         this.sql = sql;
-        this.name = name;
-        this.jobs = new Jobs(name);
+        this.name = PlatformSessions.name(purpose);
+        this.jobs = new Jobs(purpose.replace(' ', '-'));
     }
 
     TemporaryBranches branches() {

@@ -2,12 +2,14 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.gateway.client.PlatformSessions;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.StatementRows;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.StatementsSeen;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.storage.agent.StoppedBackends;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -71,6 +73,10 @@ record QueryRoutes(Catalog catalog, Databases databases) {
         json.put("process", statement.process());
         json.put("user", statement.user());
         json.put("application", statement.application());
+        json.put(
+                "platform",
+                PlatformSessions.haveName(statement.application())
+                        || statement.application().equals(StoppedBackends.SCHEDULER));
         json.put("state", statement.state());
         json.put("started_at", statement.startedAt());
         json.put("transaction_started_at", statement.transactionStartedAt());

@@ -43,7 +43,7 @@ final class ScheduledJobRoutes {
 
     ScheduledJobRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
         this.catalog = services.catalog();
-        this.sessions = new JobServices(services, sql, "spg99_list_jobs");
+        this.sessions = new JobServices(services, sql, "list of jobs");
         this.timeLimit = settings.requestTimeout();
     }
 

@@ -61,7 +61,7 @@ final class TableRestoreRoutes {
         this.services = services;
         this.rows = services.catalog().tableRestores();
         this.sources = services.sources();
-        this.jobs = new JobServices(services, sql, "spg99_table_restore");
+        this.jobs = new JobServices(services, sql, "table restore");
         this.system = sql.runner().system();
     }
 

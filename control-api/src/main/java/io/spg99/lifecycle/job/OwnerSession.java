@@ -37,6 +37,8 @@ public final class OwnerSession implements AutoCloseable {
         source.setPortNumbers(new int[] {tunnel.port()});
         source.setDatabaseName(database);
         source.setSslMode("disable");
+        // Otherwise the driver would replace the tunnel's application_name after the login.
+        source.setAssumeMinServerVersion("17");
         source.setMaxResultBuffer("16M");
         OwnerSession session = new OwnerSession(source.getConnection(tunnel.user(), tunnel.password()));
         try {

@@ -3,7 +3,9 @@ package io.spg99.lifecycle.sql;
 import io.spg99.gateway.wire.SqlText;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Names the commands of a request for the audit log. The result has only words from the lists in this class. */
 public final class SqlCommands {
@@ -16,6 +18,10 @@ public final class SqlCommands {
             DISCARD DO DROP END EXECUTE EXPLAIN FETCH GRANT IMPORT INSERT LISTEN LOAD LOCK MERGE MOVE NOTIFY PREPARE
             REASSIGN REFRESH REINDEX RELEASE RESET REVOKE ROLLBACK SAVEPOINT SECURITY SELECT SET SHOW START TABLE TRUNCATE
             UNLISTEN UPDATE VACUUM VALUES WITH""");
+
+    private static final int TOKENS_OF_WITH = 2000;
+
+    private static final Set<String> CHANGES = words("DELETE INSERT MERGE UPDATE");
 
     private static final Set<String> WITH_OBJECT = words("ALTER CREATE DROP");
 
@@ -49,10 +55,23 @@ public final class SqlCommands {
             return "other";
         }
         String command = tokens.getFirst();
+        if (command.equals("WITH")) {
+            return changeIn(text).orElse(command);
+        }
         return tokens.stream()
                 .filter(token -> WITH_OBJECT.contains(command) && OBJECTS.contains(token))
                 .findFirst()
                 .map(object -> command + " " + object)
                 .orElse(command);
+    }
+
+    /** Finds the first command that changes rows in a statement with WITH. Such a command follows a parenthesis. */
+    private static Optional<String> changeIn(String text) {
+        List<String> tokens = SqlText.firstTokens(text, TOKENS_OF_WITH);
+        return IntStream.range(1, tokens.size())
+                .filter(i -> tokens.get(i - 1).equals("(") || tokens.get(i - 1).equals(")"))
+                .mapToObj(i -> tokens.get(i).toUpperCase(Locale.ROOT))
+                .filter(CHANGES::contains)
+                .findFirst();
     }
 }

@@ -29,6 +29,10 @@ public record ClientOrigin(String role, String address, String applicationName) 
                 .replaceAll("?");
     }
 
+    public boolean isOfPlatform() {
+        return PlatformSessions.haveName(applicationName);
+    }
+
     public boolean wakesInBackground() {
         return applicationName.equals(BACKGROUND_APPLICATION);
     }

@@ -44,7 +44,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private static final SqlError CANCELED =
             new SqlError("57014", "canceling the wait for the database due to user request");
     private static final SqlError CANCELED_STATEMENT = new SqlError("57014", "canceling statement due to user request");
-    private static final SqlError WRITER_LOST = new SqlError("57P01", "the writer was lost; reconnect");
+    private static final SqlError WRITER_LOST = new SqlError("57P01", "the writer was lost or replaced; reconnect");
+    private static final SqlError STOPPED = new SqlError(
+            "57P01", "terminating connection due to a stop of the database", "A new connection wakes the database.");
     private static final SqlError REPLICA_LOST = new SqlError("57P01", "the replica was lost; reconnect");
     private static final SqlError STOPPING =
             new SqlError("57P01", "terminating connection due to administrator command");
@@ -685,7 +687,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.become(Phase.IDLE);
             relay.proceed();
         } else {
-            abortWithServer();
+            abortWithServer(reason);
         }
     }
 
@@ -697,7 +699,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.become(Phase.IDLE);
             relay.proceed();
         } else {
-            abortWithServer();
+            abortWithServer(reason);
         }
     }
 
@@ -754,7 +756,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     @Override
     public void databaseDeleted() {
         if (!state.is(Phase.CLOSED)) {
-            abortWithServer();
+            abortWithServer(LeaseEvent.Reason.DELETED);
         }
     }
 
@@ -794,8 +796,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
     }
 
-    private void abortWithServer() {
-        abort(pool.servesReplica() ? REPLICA_LOST : WRITER_LOST);
+    private void abortWithServer(LeaseEvent.Reason reason) {
+        abort(
+                switch (reason) {
+                    case WRITER_LOST -> pool.servesReplica() ? REPLICA_LOST : WRITER_LOST;
+                    case STOPPED -> STOPPED;
+                    case DELETED -> STOPPING;
+                });
     }
 
     /** Ends the session whatever is in flight. If that may be a commit, the client is told so in place of the error. */

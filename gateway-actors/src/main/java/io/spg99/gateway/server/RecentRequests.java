@@ -35,25 +35,37 @@ final class RecentRequests {
     /**
      * The requests of one origin, in milliseconds.
      *
-     * @param interval between the beginnings of the last two bursts; zero during the first burst
-     * @param earlierInterval the one before that
+     * @param previous the burst before the present one
+     * @param earlier the one before that
      */
-    private record Bursts(long began, long last, long interval, long earlierInterval) {
+    private record Bursts(long began, long last, Cycle previous, Cycle earlier) {
 
         Bursts with(long now) {
             return now - last < PAUSE_MILLIS
-                    ? new Bursts(began, now, interval, earlierInterval)
-                    : new Bursts(now, now, now - began, interval);
+                    ? new Bursts(began, now, previous, earlier)
+                    : new Bursts(now, now, new Cycle(last - began, now - last), previous);
         }
 
-        /** One interval shows no repetition yet. Continuous use counts as one second. */
+        /** One cycle shows no repetition yet. Continuous use counts as one second, also with some short pauses. */
         Optional<Long> intervalSeconds() {
-            if (last - began > Math.max(interval, CONTINUOUS_MILLIS)) {
+            long busy = last - began + previous.burst() + earlier.burst();
+            long silent = previous.pause() + earlier.pause();
+            if (busy > Math.max(silent, CONTINUOUS_MILLIS)) {
                 return Optional.of(1L);
             }
-            return earlierInterval == 0
+            return earlier.equals(Cycle.NONE)
                     ? Optional.empty()
-                    : Optional.of(Math.max(1, Math.round((interval + earlierInterval) / 2000.0)));
+                    : Optional.of(Math.max(1, Math.round((previous.length() + earlier.length()) / 2000.0)));
+        }
+    }
+
+    /** The length of a burst, and of the pause after it. */
+    private record Cycle(long burst, long pause) {
+
+        static final Cycle NONE = new Cycle(0, 0);
+
+        long length() {
+            return burst + pause;
         }
     }
 
@@ -69,7 +81,7 @@ final class RecentRequests {
 
         synchronized void add(ClientOrigin origin, long now) {
             Bursts before = bursts.get(origin);
-            bursts.putLast(origin, before == null ? new Bursts(now, now, 0, 0) : before.with(now));
+            bursts.putLast(origin, before == null ? new Bursts(now, now, Cycle.NONE, Cycle.NONE) : before.with(now));
             if (bursts.size() > MAX_ORIGINS) {
                 bursts.pollFirstEntry();
             }

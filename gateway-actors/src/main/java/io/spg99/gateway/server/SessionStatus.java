@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import io.netty.handler.ssl.SslHandler;
 import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.gateway.client.PlatformSessions;
 import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
@@ -56,7 +57,10 @@ record SessionStatus(
                 ? Optional.ofNullable(server.reported().get(Settings.APPLICATION_NAME))
                 : carried.settings().get(Settings.APPLICATION_NAME);
         String address = connection.remote instanceof InetSocketAddress from ? from.getHostString() : "";
-        return new ClientOrigin(role.name(), address, name.orElse(""));
+        String atLogin = parameters.getOrDefault(Settings.APPLICATION_NAME, "");
+        boolean ofPlatform = connection.fromApi && PlatformSessions.haveName(atLogin);
+        return new ClientOrigin(
+                role.name(), address, ofPlatform ? atLogin : PlatformSessions.ofClient(name.orElse("")));
     }
 
     // ---- server connections

@@ -34,6 +34,14 @@ class RecentRequestsTest {
     }
 
     @Test
+    void givenSteadyRequestsWithAPauseNowAndThen_thenTheIntervalIsOneSecond() {
+        long[] times = LongStream.iterate(250, now -> now < 43_000, now -> now + 250)
+                .filter(now -> now % 14_000 <= 13_000)
+                .toArray();
+        assertEquals(Optional.of(1L), intervalAfter(times));
+    }
+
+    @Test
     void givenTooManyOriginsAndDatabases_thenTheLongestSilentOnesAreForgotten() {
         for (int i = 0; i <= RecentRequests.MAX_ORIGINS; i++) {
             requests.add("db", new ClientOrigin("web", "10.0.0.7", "job " + i), 1 + i);

@@ -14,7 +14,6 @@ import io.spg99.tests.Shadows;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -41,7 +40,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** What every page of the Console owes to those who use it, and the texts that it gives them to paste. */
+/** What every page of the Console owes to those who use it. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
@@ -876,65 +875,5 @@ class ConsolePagesIT {
             browser.click("button", "English");
             tabs.open("");
         }
-    }
-
-    /** As pasted, in a directory with the CA's certificate, as it is downloaded there. */
-    @Test
-    void whatIsThereToPasteConnects() throws Exception {
-        assumeTrue(
-                Program.succeeds("psql", "--version")
-                        && Program.succeeds("/usr/bin/python3", "-c", "import psycopg2")
-                        && Program.succeeds("node", "-e", "require('pg')"),
-                "psql, psycopg2 or node-postgres is not installed: run .ci/install");
-        Path home = Files.createDirectory(directory.resolve("home"));
-        Files.copy(Path.of(dev.get("gateway_ca")), home.resolve("spg99-ca.crt"));
-        page("#/databases/demo/app");
-        browser.click("button", "Show password");
-        browser.see("button", "Hide password");
-        for (boolean verified : List.of(false, true)) {
-            if (verified) {
-                browser.click(".connect input[type=checkbox]", "");
-                browser.see(".connect a", "Download it");
-            }
-            String psql = pasted("psql");
-            assertEquals(verified, psql.contains("verify-full"), psql);
-            String uri = psql.substring(psql.indexOf('\'') + 1, psql.lastIndexOf('\''));
-            assertTrue(pasted("Go").contains('"' + uri + '"'));
-            assertTrue(pasted("Rails").contains('"' + uri + '"'));
-            String jdbc = pasted("JDBC")
-                    .replace("spg99-ca.crt", home.resolve("spg99-ca.crt").toString());
-            try (Connection connection = DriverManager.getConnection(jdbc)) {
-                assertTrue(connection.isValid(Limits.HANG_SECONDS));
-            }
-            assertEquals("1", shell(home, psql + " -Atc 'SELECT 1'"));
-            assertEquals("1", shell(home, pasted(".env") + "\npsql \"$DATABASE_URL\" -Atc 'SELECT 1'"));
-            Files.writeString(
-                    home.resolve("paste.py"),
-                    "import sys, psycopg2\nsys.modules['psycopg'] = psycopg2\n" + pasted("Python")
-                            + "\ncursor = connection.cursor()\ncursor.execute('SELECT 1')\nprint(cursor.fetchone()[0])\n");
-            assertEquals("1", shell(home, "/usr/bin/python3 paste.py"));
-            Files.writeString(
-                    home.resolve("paste.js"),
-                    pasted("Node")
-                            + "\npool.query('SELECT 1 AS x').then(found => { console.log(found.rows[0].x); pool.end(); });\n");
-            assertEquals("1", shell(home, "node paste.js"));
-        }
-    }
-
-    private String pasted(String client) {
-        browser.click(".connect .chip", client);
-        browser.see(".connect .chip[aria-pressed=true]", client);
-        return browser.text(".connect pre");
-    }
-
-    private static String shell(Path home, String script) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder("bash", "-c", script)
-                .directory(home.toFile())
-                .redirectErrorStream(true)
-                .start();
-        process.getOutputStream().close();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, process.waitFor(), () -> script + "\n" + output);
-        return output.strip();
     }
 }

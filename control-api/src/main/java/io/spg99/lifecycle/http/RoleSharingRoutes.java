@@ -1,0 +1,38 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.RoleReach;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/** Tells which roles of a database are shared, and with which databases. It reads only the catalog. */
+record RoleSharingRoutes(Catalog catalog) {
+
+    private static final String ROLE = "role";
+
+    List<Route> routes() {
+        return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/role-sharing", this::show)
+                .needs(Permission.CAN_CREATE_DB)
+                .query(ROLE));
+    }
+
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found -> catalog.roles().reach(found.id(), request.query(ROLE)))
+                .thenApply(RoleSharingRoutes::answer);
+    }
+
+    private static HttpResponse answer(RoleReach reach) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("shared_roles", reach.sharedRoles());
+        json.put("shared", reach.shared());
+        json.put("other_databases", reach.databases());
+        json.put("other_database_count", reach.databaseCount());
+        json.put("drop_is_shared", reach.dropIsShared());
+        return Responses.ok(json);
+    }
+}

@@ -10,7 +10,7 @@ import { nested } from './lineage.js';
 import * as live from './live.js';
 import { PROFILES, profileText } from './profiles.js';
 import { may } from './rights.js';
-import { branchTagsView, depthClass, emptyView, failedView, loadingView, shownState, stateView, update } from './ui.js';
+import { branchTagsView, byKey, depthClass, emptyView, failedView, loadingView, shownState, stateView, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -321,7 +321,9 @@ export class DatabasesPage {
         ? html`<span class="items">
             ${may('can_create_db') && !database.import ? html`<button @click=${then(() => branch(database))}>${t('create_branch')}</button>` : nothing}
             ${may('can_scale')
-              ? PROFILES.filter((profile) => profile !== database.target_profile).map(
+              ? byKey(
+                  PROFILES.filter((profile) => profile !== database.target_profile),
+                  (profile) => profile,
                   (profile) => html`<button @click=${then(() => scale(database, profile))}>${t('profile_is', { profile: profileText(profile) })}</button>`,
                 )
               : nothing}

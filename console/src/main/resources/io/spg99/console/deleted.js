@@ -7,7 +7,7 @@ import { askByName } from './confirming.js';
 import { ago, moment, size } from './format.js';
 import * as live from './live.js';
 import { holder, may } from './rights.js';
-import { ask, attempt, emptyView, failedView, loadingView, say, update } from './ui.js';
+import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-deleting.js';
 
@@ -94,7 +94,11 @@ export class DeletedPage {
           <tr><th>${t('name')}</th><th>${t('deleted_at')}</th><th class="wide">${t('purge_at')}</th><th class="wide">${t('storage')}</th><th><span class="unseen">${t('actions')}</span></th></tr>
         </thead>
         <tbody>
-          ${items.map((database) => this.rowView(database))}
+          ${byKey(
+            items,
+            ({ id }) => id,
+            (database) => this.rowView(database),
+          )}
         </tbody>
       </table>
       ${

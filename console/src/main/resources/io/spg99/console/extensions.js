@@ -70,8 +70,8 @@ export class ExtensionsPage {
       this.searched = valueOf(event).trim().toLowerCase();
       update();
     };
-    const rows = this.extensions
-      .filter(({ name, comment }) => `${name} ${comment}`.toLowerCase().includes(this.searched))
+    const found = this.extensions.filter(({ name, comment }) => `${name} ${comment}`.toLowerCase().includes(this.searched));
+    const rows = found
       .map(({ name, version, isEnabled, comment }) => [
         name,
         version,
@@ -86,6 +86,6 @@ export class ExtensionsPage {
         ${wakeView(false)}
         <div class="search"><input type="search" placeholder=${t('search')} aria-label=${t('search')} @input=${onSearch} /></div>
       </div>
-      ${rows.length ? listView(['name', 'version', 'description', 'actions'], rows) : emptyView(t('no_match'), t('extensions_hint'))}`;
+      ${rows.length ? listView(['name', 'version', 'description', 'actions'], rows, found.map(({ name }) => name)) : emptyView(t('no_match'), t('extensions_hint'))}`;
   }
 }

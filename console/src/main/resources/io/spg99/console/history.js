@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { ago, moment } from './format.js';
 import { mayHavePassword } from './kept.js';
-import { ask, Refusal, say, update, valueOf } from './ui.js';
+import { ask, byKey, Refusal, say, update, valueOf } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./kept.js').KeptQueries} KeptQueries */
@@ -49,7 +49,9 @@ export function historyView(queries, use) {
     <h2>${t('sql_saved')}</h2>
     ${saved.length ? nothing : html`<p class="hint">${t('sql_none_saved')}</p>`}
     <ul class="saved">
-      ${saved.map(
+      ${byKey(
+        saved,
+        ({ name }) => name,
         ({ name, text }) =>
           html`<li>
             <button title=${text.slice(0, 500)} @click=${() => use(text)}><span>${name}</span></button>
@@ -60,7 +62,9 @@ export function historyView(queries, use) {
     <h2>${t('sql_history')} ${history.length ? html`<button class="quiet small" @click=${clear}>${t('sql_clear')}</button>` : nothing}</h2>
     ${history.length ? nothing : html`<p class="hint">${t('sql_no_history')}</p>`}
     <ul class="history">
-      ${history.map(
+      ${byKey(
+        history,
+        ({ at, text }) => `${at} ${text}`,
         ({ at, text }) =>
           html`<li>
             <button title=${text.slice(0, 500)} @click=${() => use(text)}><code>${text.slice(0, 100)}</code><small title=${moment(at)}>${ago(at)}</small></button>

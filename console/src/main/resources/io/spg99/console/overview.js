@@ -12,7 +12,7 @@ import * as live from './live.js';
 import { DAY } from './local-time.js';
 import { lastErrorView } from './notice.js';
 import { profileSize } from './profiles.js';
-import { shownState, stateView, update } from './ui.js';
+import { byKey, shownState, stateView, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -148,7 +148,12 @@ function partsView(database, branches, job) {
     ['jobs', 'jobs', jobs],
   ];
   return html`<div class="figures parts">
-    ${parts.map(([name, part, text]) => html`<a href="${addressOf(database)}/${part}"><small>${t(name)}</small> <span class=${job && name === 'jobs' ? 'problem' : ''}>${text}</span></a>`)}
+    ${byKey(
+      parts,
+      ([name]) => name,
+      ([name, part, text]) =>
+        html`<a href="${addressOf(database)}/${part}"><small>${t(name)}</small> <span class=${job && name === 'jobs' ? 'problem' : ''}>${text}</span></a>`,
+    )}
   </div>`;
 }
 

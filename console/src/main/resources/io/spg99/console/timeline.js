@@ -6,7 +6,7 @@ import { count, moment } from './format.js';
 import { DAY } from './local-time.js';
 import { canZoomIn, clusters, rangeAround, share, ticks } from './marks.js';
 import { momentAt, NOW } from './moments.js';
-import { valueOf as inputValue, update } from './ui.js';
+import { byKey, valueOf as inputValue, update } from './ui.js';
 import { language, t } from './words.js';
 
 /** @typedef {import('./marks.js').Mark} Mark */
@@ -75,11 +75,15 @@ export class Timeline {
         ${KINDS.map(
           (kind) => html`<div class="lane">
             <small>${t(`lane_${kind}`)}</small>
-            ${clusters(
-              marks.filter((mark) => mark.kind === kind),
-              range,
-              width / 30,
-            ).map((group) => this.markView(group, range, chosen, zoom))}
+            ${byKey(
+              clusters(
+                marks.filter((mark) => mark.kind === kind),
+                range,
+                width / 30,
+              ),
+              ([first]) => `${first.time} ${first.text}`,
+              (group) => this.markView(group, range, chosen, zoom),
+            )}
           </div>`,
         )}
         ${time !== undefined && time >= range.from && time <= range.to ? html`<i class="cursor" .style=${leftAt(range, time)}></i>` : nothing}

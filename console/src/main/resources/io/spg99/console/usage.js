@@ -5,7 +5,7 @@ import { get } from './api.js';
 import { bytes } from './charts.js';
 import { moment, size } from './format.js';
 import { localText } from './local-time.js';
-import { emptyView, failedView, loadingView, update } from './ui.js';
+import { byKey, emptyView, failedView, loadingView, update } from './ui.js';
 import { hasText, language, t } from './words.js';
 
 /** @typedef {import('./types.js').Usage} Usage */
@@ -176,7 +176,9 @@ function listView(title, rows) {
         <tr><th>${t('name')}</th><th>${t('u_cu_hours')}</th><th>${t('storage')}</th><th>${t('u_egress')}</th></tr>
       </thead>
       <tbody>
-        ${rows.map(
+        ${byKey(
+          rows,
+          ({ tenant, name, deleted_at: deleted }) => `${tenant}/${name}/${deleted}`,
           (row) =>
             html`<tr>
               <td class="name">${nameView(row)}</td>

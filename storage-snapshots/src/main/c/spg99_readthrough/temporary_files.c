@@ -23,7 +23,9 @@ bool leaves_reserve(int fd, size_t length)
     if (fstatfs(fd, &disk) == 0)
     {
         unit = (uint64_t) disk.f_bsize;
-        if (disk.f_bavail * unit < RESERVE && disk.f_bavail < disk.f_blocks / RESERVE_PART)
+        /* The size leaves out the free blocks that the file system keeps for others, as in DiskSize.java. */
+        if (disk.f_bavail * unit < RESERVE &&
+            disk.f_bavail < (disk.f_blocks - disk.f_bfree + disk.f_bavail) / RESERVE_PART)
         {
             errno = ENOSPC;
             return false;

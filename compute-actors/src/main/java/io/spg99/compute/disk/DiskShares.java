@@ -1,5 +1,6 @@
 package io.spg99.compute.disk;
 
+import io.spg99.storage.file.DiskSize;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import java.io.File;
@@ -65,7 +66,7 @@ public final class DiskShares implements AutoCloseable {
     /** Gives a new data directory the floor of a database that holds little. Call it before the server starts. Blocks. */
     public static void prepare(Path pgdata, OsUser user) throws IOException {
         File directory = pgdata.toFile();
-        long total = directory.getTotalSpace();
+        long total = DiskSize.of(directory);
         long floor = Floors.least(total);
         long credit = DiskShare.credit(directory.getUsableSpace() - floor);
         DiskFile.create(
@@ -113,7 +114,7 @@ public final class DiskShares implements AutoCloseable {
             Duration pause = INTERVAL;
             while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    pause = divide(disk.getTotalSpace(), disk.getUsableSpace(), System.nanoTime())
+                    pause = divide(DiskSize.of(disk), disk.getUsableSpace(), System.nanoTime())
                             ? TIGHT_INTERVAL
                             : INTERVAL;
                 } catch (RuntimeException e) {

@@ -1,5 +1,6 @@
 package io.spg99.cluster.health;
 
+import io.spg99.storage.file.DiskSize;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -89,7 +90,7 @@ public record Disks(Path data, Path postgres) {
                     File directory = mount.directory().toFile();
                     return new NodeReport.Disk(
                             mount.name(),
-                            directory.getTotalSpace(),
+                            DiskSize.of(directory),
                             directory.getUsableSpace(),
                             Files.isWritable(mount.directory()),
                             device(mount.directory()).equals(ofPostgres));

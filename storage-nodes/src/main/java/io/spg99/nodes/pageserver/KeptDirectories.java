@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.cache.DiskRoom;
+import io.spg99.storage.file.DiskSize;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.thread.Delay;
 import io.spg99.storage.wal.TimelineId;
@@ -72,7 +73,7 @@ final class KeptDirectories {
         KeptDirectory.Room room() {
             File disk = directories.root().toFile();
             return new Share(
-                    this, Math.min(limit, DiskRoom.forCache(bytes() + disk.getUsableSpace(), disk.getTotalSpace())));
+                    this, Math.min(limit, DiskRoom.forCache(bytes() + disk.getUsableSpace(), DiskSize.of(disk))));
         }
 
         /** Fills the directory with as many files as there is room for, and keeps it for the next replay. */

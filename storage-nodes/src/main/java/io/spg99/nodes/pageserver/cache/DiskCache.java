@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver.cache;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.storage.file.DiskSize;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.wal.TimelineId;
@@ -158,7 +159,7 @@ final class DiskCache {
         try {
             createPrivate(Objects.requireNonNull(file.getParent()));
             File disk = directory.toFile();
-            long room = Math.min(limit, DiskRoom.forCache(index.bytes() + disk.getUsableSpace(), disk.getTotalSpace()));
+            long room = Math.min(limit, DiskRoom.forCache(index.bytes() + disk.getUsableSpace(), DiskSize.of(disk)));
             Optional<TimelineId> growing = Optional.of(chunk.timeline());
             index.shrinkTo(room - ChunkIndex.charge(content.length), growing).forEach(this::deleteFile);
             if (content.length == 0 || room < ChunkIndex.charge(content.length)) {

@@ -2,14 +2,14 @@ package io.spg99.nodes.pageserver.prepare;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.OwnerRules;
+import io.spg99.storage.file.DiskSize;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.thread.IoSupplier;
+import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -87,7 +87,7 @@ public final class PreparationRun {
      */
     public void run(long postmaster, Path socket, Path pgdata, Executor threads) throws IOException {
         long began = System.nanoTime();
-        FileStore disk = Files.getFileStore(pgdata);
+        File disk = pgdata.toFile();
         Future<?> work = Blocking.run(threads, () -> {
             rules.apply(postmaster, socket, database, request.role(), request.locale());
             // The check below comes first, because its message names the limit.
@@ -103,7 +103,7 @@ public final class PreparationRun {
             if (System.nanoTime() - began > limit.toNanos()) {
                 throw refusal("has taken longer than its limit of " + limit.toSeconds() + " s");
             }
-            if (disk.getUsableSpace() < Math.min(DISK_RESERVE_BYTES, disk.getTotalSpace() / 10)) {
+            if (disk.getUsableSpace() < Math.min(DISK_RESERVE_BYTES, DiskSize.of(disk) / 10)) {
                 throw refusal("needs more disk space than the Pageserver has");
             }
             if (check % CHECKS_PER_COSTLY_CHECK == 0) {

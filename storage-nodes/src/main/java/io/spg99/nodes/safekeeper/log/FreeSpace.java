@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import io.spg99.storage.file.DiskSize;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +40,7 @@ public final class FreeSpace {
     private record Measured(long freeBytes, long totalBytes, long atNanos) {
 
         static Measured of(File directory, long now) {
-            return new Measured(directory.getUsableSpace(), directory.getTotalSpace(), now);
+            return new Measured(directory.getUsableSpace(), DiskSize.of(directory), now);
         }
     }
 
@@ -108,6 +109,6 @@ public final class FreeSpace {
 
     /** Blocks. */
     public static Level measure(File directory) {
-        return Level.of(directory.getUsableSpace(), directory.getTotalSpace());
+        return Level.of(directory.getUsableSpace(), DiskSize.of(directory));
     }
 }

@@ -64,6 +64,11 @@ public record Profile(
         return new Need((long) memoryMb << 20, (long) sharedBuffersMb << 20);
     }
 
+    /** Eight index builds at once, as in a parallel restore, take half of the memory. It is at least PostgreSQL's default. */
+    int maintenanceWorkMemMb() {
+        return Math.max(64, memoryMb / 16);
+    }
+
     long cacheLimitBytes() {
         return (long) cacheLimitMb << 20;
     }

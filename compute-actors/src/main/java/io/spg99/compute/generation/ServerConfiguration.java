@@ -110,6 +110,9 @@ record ServerConfiguration(
                 # Size.
                 shared_buffers = %dMB
                 work_mem = %dMB
+                maintenance_work_mem = %dMB
+                # Three workers must not take the memory that the sessions of a large size expect.
+                autovacuum_work_mem = 64MB
                 %s
                 # For one process. The disk is shared with other databases.
                 temp_file_limit = %s
@@ -154,6 +157,8 @@ record ServerConfiguration(
                 # generation there ever was, and no checkpoint before the first connection.
                 hot_standby = off
 
+                # A bitmap scan asks for this many blocks at once, because each can take a round trip to the bucket.
+                effective_io_concurrency = 64
                 # Redo looks this many blocks, and this much WAL, ahead: what it changes comes from object storage, and takes a while.
                 maintenance_io_concurrency = 256
                 wal_decode_buffer_size = 2MB
@@ -188,6 +193,7 @@ record ServerConfiguration(
                         profile.maxConnections(),
                         profile.sharedBuffersMb(),
                         profile.workMemMb(),
+                        profile.maintenanceWorkMemMb(),
                         own.memory().setting(profile),
                         profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
                         SafekeeperId.QUORUM,

@@ -22,6 +22,7 @@ struct request
 #define HINT 2
 #define ABANDON 3 /* the last NEED is not retried; its reply still comes */
 #define READ 4    /* a NEED for one block, which the agent may send instead of storing it */
+#define OF_RECOVERY 256 /* added to NEED and READ: the agent fetches no whole file for these misses */
 
 /* A signal ends a wait at once, unless it arrives just before the wait begins. */
 #define LOOK_FOR_INTERRUPT_MS 100
@@ -172,8 +173,9 @@ static enum outcome ask(struct request request, uint32_t *status, void *block, i
  */
 static int need(struct entry *entry, struct range range, void *block, int64_t deadline_ms, bool interruptible)
 {
-    struct request request = {block != NULL ? READ : NEED, (uint32_t) (entry - entries), range.first,
-                              range.end - range.first};
+    bool replays = backend_type != NULL && *backend_type == B_STARTUP;
+    struct request request = {(block != NULL ? READ : NEED) | (replays ? OF_RECOVERY : 0), (uint32_t) (entry - entries),
+                              range.first, range.end - range.first};
     long nap_us = 1000;
 
     while (now_ms() < deadline_ms)

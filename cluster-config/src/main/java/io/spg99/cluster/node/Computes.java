@@ -27,6 +27,7 @@ import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.readthrough.WholeFileBudget;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
@@ -196,6 +197,10 @@ public final class Computes {
         CapacityMetrics.register(compute.memory(), meters);
         if (config.getBoolean("spg99.compute.share-cpu")) {
             compute.cpu().start();
+        }
+        if (config.getBoolean("spg99.compute.fetch-whole-files")) {
+            WholeFileBudget budget = new WholeFileBudget(Runtime.getRuntime().availableProcessors(), compute::use);
+            caches.ifPresent(running -> running.fetchWholeFiles(budget));
         }
         compute.sweep();
         if (binaries.isInstalled()) {

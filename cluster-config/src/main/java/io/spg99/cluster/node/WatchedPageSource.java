@@ -31,6 +31,11 @@ record WatchedPageSource(PageSource source, ObjectStore bucket, PageserverDirect
     }
 
     @Override
+    public boolean readsBucket(TimelineId timeline) {
+        return source.readsBucket(timeline);
+    }
+
+    @Override
     public boolean canMakeSnapshots(TimelineId timeline) {
         if (pageservers.of(timeline).isEmpty()) {
             return false;

@@ -48,6 +48,7 @@ public final class CpuSharing implements AutoCloseable {
 
     private volatile boolean busy;
     private volatile boolean hasLightUse;
+    private volatile boolean hasSeveralInUse;
 
     // Only the thread uses these.
     private final Average machineUse = new Average();
@@ -77,6 +78,11 @@ public final class CpuSharing implements AutoCloseable {
     /** Returns true if a database on this node is in use, and needs little CPU time. */
     public boolean hasLightUse() {
         return hasLightUse;
+    }
+
+    /** Whether more than one database that depends on this node's CPUs is in use. Does not block. */
+    public boolean isShared() {
+        return hasSeveralInUse || (running && usedElsewhere.getAsBoolean());
     }
 
     /** Makes busy servers give way at once. Does not block. */
@@ -157,6 +163,8 @@ public final class CpuSharing implements AutoCloseable {
         }
         List<Division.Claim> claims = withStarts(List.copyOf(inUse.values()), now);
         hasLightUse = claims.stream().anyMatch(claim -> !claim.waits() && claim.used() < Division.LIGHT);
+        hasSeveralInUse =
+                claims.stream().map(Division.Claim::databaseId).distinct().count() > 1;
         busy = claims.stream().anyMatch(Division.Claim::waits)
                 || claims.stream().mapToDouble(Division.Claim::used).sum() >= Division.LIGHT;
         Map<Division.Claim, Double> limits = Map.of();

@@ -16,6 +16,7 @@ import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.machine.OwnAddresses;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.readthrough.WholeFileBudget;
 import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
@@ -298,6 +299,14 @@ public class ComputeNode implements AutoCloseable {
     /** Whether customers' wakes or the replacements of lost writers wait for their turn to start. */
     public boolean hasWaitingStarts() {
         return startQueue.hasUrgentWaiters();
+    }
+
+    /** Tells the caches how much they must leave to others while they fetch whole files. Does not block. */
+    public WholeFileBudget.Use use() {
+        if (startQueue.hasEntries()) {
+            return WholeFileBudget.Use.STARTING;
+        }
+        return cpu().isShared() ? WholeFileBudget.Use.SHARED : WholeFileBudget.Use.ALONE;
     }
 
     /** Limits how many generations start at once. */

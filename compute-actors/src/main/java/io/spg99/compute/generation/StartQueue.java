@@ -188,6 +188,11 @@ public final class StartQueue {
         return hasUrgentWaiters() || background.waiting() > 0;
     }
 
+    /** Whether a server is starting or waits for its start. */
+    synchronized boolean hasEntries() {
+        return admitted() > 0 || hasWaiters();
+    }
+
     /** Whether others than background wakes wait. */
     synchronized boolean hasUrgentWaiters() {
         return lostWriters.waiting() + customers.waiting() > 0;

@@ -18,6 +18,7 @@ import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.SharedDisk;
+import io.spg99.storage.readthrough.WholeFileBudget;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
@@ -28,6 +29,7 @@ import io.spg99.storage.snapshot.SoftBasebackup;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.thread.FairThreads;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -107,6 +110,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     private volatile Path directory;
 
     private volatile SoftLimits softLimits = SoftLimits.NONE;
+    private volatile Optional<WholeFileBudget> wholeFiles = Optional.empty();
 
     /** Of the directories that have ended: what is counted never falls. */
     private ReadThroughFigures past = ReadThroughFigures.NONE;
@@ -139,6 +143,11 @@ public final class ReadThroughCaches implements AutoCloseable {
 
         /** What the last generation read; set before {@link #atStart} is. */
         volatile List<BlockRange> inherited = List.of();
+
+        /** How many blocks of each file the last generation has used. */
+        final CompletableFuture<Map<RelationFile, Integer>> usedLastTime = new CompletableFuture<>();
+
+        final CompletableFuture<Void> serves = new CompletableFuture<>();
 
         /** False for a replica and a standby, which must not touch the writer's pins and prewarm list. */
         volatile boolean ofGeneration;
@@ -214,6 +223,15 @@ public final class ReadThroughCaches implements AutoCloseable {
         disk.start(directory, nearlyFull, DiskShares::leftByCaches);
     }
 
+    /** Lets the servers that start from now on fetch a file whole after repeated misses. */
+    public void fetchWholeFiles(WholeFileBudget budget) {
+        wholeFiles = Optional.of(budget);
+    }
+
+    long wholeFileBlocks() {
+        return wholeFiles.map(WholeFileBudget::requestedBlocks).orElse(0L);
+    }
+
     void allowBorrowing(Path pgdata, String profile) {
         Cache cache = caches.get(pgdata);
         if (cache != null && softLimits.includes(profile, cache.limit)) {
@@ -260,13 +278,12 @@ public final class ReadThroughCaches implements AutoCloseable {
     /**
      * Makes {@code pgdata} hold what a server needs to start on a snapshot, and begins to serve the rest.
      *
-     * @param remote     whether reads may take a network round trip
      * @param cacheLimit in bytes
      * @param image      what {@code pgdata} holds
      */
     void start(
             PageSource.Start start,
-            boolean remote,
+            PageSource pages,
             SnapshotReader snapshot,
             int generation,
             long cacheLimit,
@@ -274,7 +291,7 @@ public final class ReadThroughCaches implements AutoCloseable {
             Path pgdata)
             throws IOException {
         SoftBasebackup laid = SoftBasebackup.lay(snapshot, pgdata, image, user);
-        Executor reads = (remote ? remoteReads : localReads).newQueue();
+        Executor reads = (pages.isRemote() ? remoteReads : localReads).newQueue();
         ReadThrough agent = ReadThrough.create(
                 pgdata,
                 requireShared(pgdata),
@@ -289,6 +306,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         caches.put(pgdata, cache);
         laid.tell(agent);
         reads.execute(() -> inherit(cache, start.prewarmList()));
+        TimelineId timeline = snapshot.manifest().timeline();
+        wholeFiles.ifPresent(budget -> cache.usedLastTime.thenAcceptBoth(
+                cache.serves,
+                (used, nothing) -> agent.fetchWholeFiles(budget, () -> pages.readsBucket(timeline), used)));
     }
 
     /** Makes a started cache that of a generation: it pins its snapshot, and leaves a prewarm list when it ends. */
@@ -348,11 +369,14 @@ public final class ReadThroughCaches implements AutoCloseable {
             HotBlocks.Remembered remembered = list.read();
             // The list for a standby can be as large as the cache.
             cache.inherited = WorkingSet.first(remembered.hot(), MOST_HOT);
+            cache.usedLastTime.complete(
+                    WorkingSet.blocksByFile(remembered.hot(), mostHot(cache), cache.snapshot::blocks));
             cache.agent.fetch(remembered.atStart()).exceptionally(e -> {
                 LOG.debug("what the last start read cannot be fetched ahead", e);
                 return null;
             });
         } catch (IOException e) {
+            cache.usedLastTime.complete(Map.of());
             LOG.info("what was hot is not known: generation={} reason={}", cache.generation, e.toString());
         }
     }
@@ -452,6 +476,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     void serving(Path pgdata) {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
+            cache.serves.complete(null);
             threads.schedule(() -> startIsOver(cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
@@ -504,8 +529,12 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
+    private static int mostHot(Cache cache) {
+        return (int) Math.min(MOST_HOT, cache.limit / RelationFile.BLOCK / 2);
+    }
+
     private static HotBlocks.Remembered used(Cache cache) {
-        List<BlockRange> hot = cache.agent.used((int) Math.min(MOST_HOT, cache.limit / RelationFile.BLOCK / 2));
+        List<BlockRange> hot = cache.agent.used(mostHot(cache));
         List<BlockRange> atStart = cache.atStart;
         return new HotBlocks.Remembered(
                 atStart == null ? new ArrayList<>(cache.agent.used(MOST_AT_START)) : atStart, hot);

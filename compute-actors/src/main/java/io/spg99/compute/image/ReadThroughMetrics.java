@@ -25,6 +25,9 @@ final class ReadThroughMetrics {
                 "failed.reads",
                 "reads of PostgreSQL that ended with an I/O error",
                 ReadThroughFigures::failedReads);
+        FunctionCounter.builder("spg99.read.through.whole.file.blocks", caches, ReadThroughCaches::wholeFileBlocks)
+                .description("blocks requested because their file had many single misses")
+                .register(meters);
         FunctionCounter.builder(
                         "spg99.read.through.wait.seconds",
                         caches,

@@ -154,7 +154,7 @@ public final class SnapshotFiles implements StartFiles {
             public void lay(Path pgdata) throws IOException {
                 if (caches.isPresent()) {
                     DataDirectory.Content held = ThinImage.heldBy(pgdata, content);
-                    caches.get().start(start, pages.isRemote(), reader, generation, cacheLimit, held, pgdata);
+                    caches.get().start(start, pages, reader, generation, cacheLimit, held, pgdata);
                     if (!replica) {
                         caches.get().assignToGeneration(pgdata);
                     }

@@ -8,6 +8,7 @@ import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,6 +108,31 @@ final class WorkingSet {
             }
         }
         return joined;
+    }
+
+    /**
+     * Estimates from a prewarm list how many blocks of each file its server has used. A full list has only the first used
+     * blocks of its largest files, so the rest of a file is taken to be used as densely.
+     */
+    static Map<RelationFile, Integer> blocksByFile(
+            List<BlockRange> list, int limit, ToIntFunction<RelationFile> sizes) {
+        Map<RelationFile, Integer> blocks = new HashMap<>();
+        Map<RelationFile, Integer> ends = new HashMap<>();
+        for (BlockRange range : list) {
+            blocks.merge(range.file(), range.count(), Integer::sum);
+            ends.merge(range.file(), range.first() + range.count(), Math::max);
+        }
+        // The stored list lacks free space maps, so a full one is a little shorter than the limit.
+        if (blocks.values().stream().mapToLong(Integer::longValue).sum() >= limit - limit / 16) {
+            int longest = blocks.values().stream().max(Integer::compare).orElse(0);
+            blocks.replaceAll((file, count) -> count < longest - 1
+                    ? count
+                    : Math.clamp(
+                            (long) count * sizes.applyAsInt(file) / ends.getOrDefault(file, count),
+                            count,
+                            Integer.MAX_VALUE));
+        }
+        return blocks;
     }
 
     static List<BlockRange> first(List<BlockRange> ranges, int blocks) {

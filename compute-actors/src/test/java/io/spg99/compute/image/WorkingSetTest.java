@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -47,5 +48,14 @@ class WorkingSetTest {
                 List.of(new BlockRange(FILE, 0, 10), new BlockRange(FILE, 20, 10), new BlockRange(OTHER, 0, 1));
 
         assertEquals(List.of(ranges.getFirst(), new BlockRange(FILE, 20, 5)), WorkingSet.first(ranges, 15));
+    }
+
+    @Test
+    void theUseOfAFileIsCountedFromItsListAndEstimatedIfTheListIsFull() {
+        List<BlockRange> list =
+                List.of(new BlockRange(FILE, 0, 40), new BlockRange(FILE, 160, 40), new BlockRange(OTHER, 0, 20));
+
+        assertEquals(Map.of(FILE, 80, OTHER, 20), WorkingSet.blocksByFile(list, 1000, file -> 10_000));
+        assertEquals(Map.of(FILE, 4000, OTHER, 20), WorkingSet.blocksByFile(list, 100, file -> 10_000));
     }
 }

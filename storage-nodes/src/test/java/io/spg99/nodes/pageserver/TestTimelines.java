@@ -41,6 +41,7 @@ import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.readthrough.WholeFileBudget;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
@@ -433,6 +434,10 @@ final class TestTimelines implements AutoCloseable {
                     ComputeSettings.defaults());
             nodes.add(node);
             safekeepers.ask(quorum, QuorumReply.Created.class, QuorumCommand.Create::new);
+        }
+
+        void fetchWholeFiles() {
+            cache.orElseThrow().fetchWholeFiles(new WholeFileBudget(2, node::use));
         }
 
         int generation() {

@@ -40,6 +40,11 @@ public interface PageSource {
     /** Whether a read may take a network round trip, so that many should be in flight. */
     boolean isRemote();
 
+    /** Whether a timeline's reads go to a bucket at present, because no Pageserver answers. Does not block. */
+    default boolean readsBucket(TimelineId timeline) {
+        return false;
+    }
+
     /** Returns false if no Pageserver can be reached, or if object storage fails. Blocks for one request. */
     default boolean canMakeSnapshots(TimelineId timeline) {
         return true;

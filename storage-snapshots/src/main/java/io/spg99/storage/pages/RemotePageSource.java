@@ -98,6 +98,11 @@ public final class RemotePageSource implements PageSource {
         return true;
     }
 
+    @Override
+    public boolean readsBucket(TimelineId timeline) {
+        return pageservers.apply(timeline).isEmpty();
+    }
+
     private <T> T ask(TimelineId timeline, Request<T> request, IoSupplier<T> otherwise) throws IOException {
         long began = System.nanoTime();
         Optional<PageService> service = pageservers.apply(timeline);

@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
  *                    kind 1: the blocks are needed now; kind 2: they will be needed, and there is no reply
  *                    kind 3: the process has stopped waiting; the reply is due when no fetch is running for it
  *                    kind 4: as kind 1, for one block that the reply may bring
+ *                    256 is added to kinds 1 and 4 by the process that replays WAL
  * agent -> process   u32: 0 read the map again, 1 the blocks are unavailable, 2 the block follows
  * </pre>
  */
@@ -41,6 +42,7 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, PassingRe
     private static final int KIND_HINT = 2;
     private static final int KIND_ABANDON = 3;
     private static final int KIND_READ = 4;
+    private static final int OF_RECOVERY = 256;
     private static final int STATUS_LOOK_AGAIN = 0;
     private static final int STATUS_UNAVAILABLE = 1;
     private static final int STATUS_BLOCK_FOLLOWS = 2;
@@ -55,6 +57,9 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, PassingRe
 
         /** Whether the process has given up its last need. */
         boolean abandoned;
+
+        /** Whether the process replays WAL. */
+        boolean isRecovery;
 
         Connection(SocketChannel channel) {
             this.channel = channel;
@@ -106,7 +111,9 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, PassingRe
         }
         requests.flip();
         while (requests.remaining() >= REQUEST_BYTES) {
-            int kind = requests.getInt();
+            int kindAndFlag = requests.getInt();
+            int kind = kindAndFlag & ~OF_RECOVERY;
+            connection.isRecovery |= kind != kindAndFlag;
             int file = requests.getInt();
             int first = requests.getInt();
             int count = requests.getInt();
@@ -156,6 +163,7 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, PassingRe
     private void need(Connection connection, Piece piece) {
         fetcher.need(
                 piece,
+                connection.isRecovery,
                 () -> !connection.abandoned && connection.channel.isOpen(),
                 available ->
                         reply(connection, available ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE, ByteBuffer.allocate(0)));

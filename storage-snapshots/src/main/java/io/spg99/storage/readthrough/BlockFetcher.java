@@ -13,6 +13,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -146,6 +147,9 @@ final class BlockFetcher {
 
     private int requestsInFlight;
 
+    /** Null unless files may be fetched whole. */
+    private @Nullable WholeFiles wholeFiles;
+
     /** Whether the last fill failed. */
     private boolean sourceFails;
 
@@ -198,13 +202,31 @@ final class BlockFetcher {
         return fetch(ranges).whenComplete((nothing, e) -> loop.submit(() -> fetchingForRecovery = false));
     }
 
+    /** See {@link ReadThrough#fetchWholeFiles}. Any thread may call it. */
+    void allowWholeFiles(WholeFileBudget budget, BooleanSupplier readsBucket, Map<RelationFile, Integer> usedLastTime) {
+        // A Pageserver on a busy machine can look far too, and more requests would only make it busier.
+        BooleanSupplier isFar = () -> latency.isFar() && readsBucket.getAsBoolean();
+        loop.submit(() -> {
+            if (wholeFiles == null) {
+                wholeFiles = new WholeFiles(map, budget, isFar, evictor::blocksToFill, usedLastTime);
+            }
+        });
+    }
+
     /**
      * Fetches blocks that a PostgreSQL process waits for. Must be called on the loop's thread.
      *
+     * @param isRecovery whether the process replays WAL
      * @param wanted tells whether the process still waits
      * @param reply is called on that thread, with true when the blocks may be local, or false if they are unavailable
      */
-    void need(Piece piece, BooleanSupplier wanted, Consumer<Boolean> reply) {
+    void need(Piece piece, boolean isRecovery, BooleanSupplier wanted, Consumer<Boolean> reply) {
+        if (wholeFiles != null
+                && !isRecovery
+                && piece.count() == 1
+                && map.state(piece.file(), piece.first()) == PresenceMap.MISSING) {
+            wholeFiles.countMiss(piece.file());
+        }
         Need need = new Need(List.of(piece), wanted);
         statistics.waitsFor(need.answer);
         need.answer.thenAccept(available -> {
@@ -222,6 +244,35 @@ final class BlockFetcher {
             statistics.countReadAhead(Math.max(0, fetchGroup(piece.file(), piece.first()) - 1));
         }
         processAfterEviction(need);
+        fetchWholeFiles();
+    }
+
+    /** Starts requests for the files that are due, after all hints. */
+    private void fetchWholeFiles() {
+        WholeFiles whole = wholeFiles;
+        while (whole != null && hints.isEmpty() && hasRoom()) {
+            Optional<WholeFiles.Request> next = whole.next();
+            if (next.isEmpty()) {
+                return;
+            }
+            WholeFiles.Request request = next.get();
+            List<Piece> claimed = new ArrayList<>();
+            claim(
+                    request.blocks().file(),
+                    request.blocks().first(),
+                    request.blocks().end(),
+                    claimed);
+            statistics.countReadAhead(Piece.blocks(claimed));
+            CompletionStage<?> ended =
+                    claimed.isEmpty() ? CompletableFuture.allOf() : start(new Fill(claimed, null), false);
+            ended.whenComplete((nothing, failure) -> {
+                whole.returnToBudget(request, Piece.blocks(claimed));
+                loop.submit(() -> {
+                    whole.onEnd(request, failure == null);
+                    fetchWholeFiles();
+                });
+            });
+        }
     }
 
     /** Otherwise a fast scan would fill the disk faster than eviction frees it. */
@@ -267,6 +318,7 @@ final class BlockFetcher {
             }
             List<Piece> claimed = new ArrayList<>();
             claim(piece.file(), piece.first(), end, claimed);
+            claimed.forEach(evictor::noteScan);
             statistics.countReadAhead(startUnowned(claimed));
         }
     }
@@ -436,6 +488,11 @@ final class BlockFetcher {
     }
 
     private void start(Fill fill) {
+        start(fill, true);
+    }
+
+    /** @param isTimed false for large requests that come in such numbers that a near source would seem far */
+    private CompletionStage<?> start(Fill fill, boolean isTimed) {
         int count = fill.count;
         Need need = fill.owner;
         if (need != null) {
@@ -449,7 +506,7 @@ final class BlockFetcher {
         BitSet changed = new BitSet();
         long began = System.nanoTime();
         BLOCKS_OF_PROCESS.addAndGet(count);
-        Piece.read(fill.pieces, map, source, settings.attemptLimit())
+        return Piece.read(fill.pieces, map, source, settings.attemptLimit())
                 .thenApply(content -> {
                     long nanos = System.nanoTime() - began;
                     changed.or(emptyVisibilityPages(fill, content));
@@ -472,7 +529,7 @@ final class BlockFetcher {
                         evictor.countFetched(count);
                     }
                     loop.submit(() -> {
-                        if (e == null) {
+                        if (e == null && isTimed) {
                             measure(nanos, others);
                         }
                         onFilled(fill, e);

@@ -80,9 +80,13 @@ final class Evictor {
     private final Duration firstPause;
     private final BooleanSupplier closed;
     private final RecentReadAhead readAhead;
+    private final LargeScans largeScans;
 
     /** It is below the share only while the disk is nearly full. */
     private volatile long limitBlocks;
+
+    /** The size up to which the cache can grow without displacing what another cache has borrowed. */
+    private volatile long unclaimedBlocks;
 
     /** True from a limit that the cache exceeds until the eviction for it begins. */
     private final AtomicBoolean mustGiveBack = new AtomicBoolean();
@@ -160,6 +164,8 @@ final class Evictor {
         this.firstPause = settings.retryPause();
         this.closed = closed;
         this.readAhead = new RecentReadAhead(shareBlocks);
+        this.largeScans = new LargeScans(map, readAhead.limit());
+        this.unclaimedBlocks = shareBlocks;
     }
 
     long shareBlocks() {
@@ -235,6 +241,24 @@ final class Evictor {
     /** Keeps blocks that a scan is about to read out of the evictions that the limit causes. */
     void spare(Piece piece) {
         readAhead.add(piece);
+    }
+
+    /** Notes blocks that are being fetched for a scan. They are evicted first if their relation does not fit. */
+    void noteScan(Piece fetched) {
+        if (largeScans.isLargerThan(fetched.file(), limitBlocks - stepBlocks)) {
+            largeScans.add(fetched);
+        }
+    }
+
+    void setUnclaimedBlocks(long blocks) {
+        unclaimedBlocks = blocks;
+    }
+
+    /** Returns how many blocks can be added without an eviction in this cache or another. Does not block. */
+    long blocksToFill() {
+        return Math.min(limitBlocks, unclaimedBlocks)
+                - stepBlocks
+                - statistics.estimatedFigures().residentBlocks();
     }
 
     /** Whether each block that is fetched now displaces another. */
@@ -426,13 +450,14 @@ final class Evictor {
                     stopHolePunch(); // the agent's own call may have come before the program started
                 }
             }
-            long done = 0;
+            long done = pass == Pass.MARK_CLEAN ? 0 : sweepLargeScans(pass, blocks, spared, program);
             int file = hand;
             // The hand goes round twice, because the first pass over a used block only clears its mark.
             for (int seen = 0;
                     seen < 2 * map.files() + 1 && done < blocks && !closed.getAsBoolean() && !withoutHoles;
                     seen++) {
-                done += sweepFile(pass, file, blocks - done, spared, program);
+                done += sweepPiece(
+                        pass, new Piece(file, 0, PresenceMap.SEGMENT_BLOCKS), blocks - done, spared, program);
                 if (done < blocks) {
                     file = (file + 1) % Math.max(1, map.files());
                 }
@@ -442,18 +467,32 @@ final class Evictor {
         }
     }
 
-    private long sweepFile(Pass pass, int file, long most, IntFunction<BitSet> spared, HolePunch program)
+    private long sweepLargeScans(Pass pass, long blocks, IntFunction<BitSet> spared, HolePunch program)
             throws IOException {
+        long done = 0;
+        while (done < blocks) {
+            Optional<Piece> passed = largeScans.takePassed(blocks - done);
+            if (passed.isEmpty()) {
+                break;
+            }
+            done += sweepPiece(pass, passed.get(), blocks - done, spared, program);
+        }
+        return done;
+    }
+
+    private long sweepPiece(Pass pass, Piece piece, long most, IntFunction<BitSet> spared, HolePunch program)
+            throws IOException {
+        int file = piece.file();
         if (file >= map.files() || map.place(file) != PresenceMap.HERE || map.isSlru(file)) {
             return 0;
         }
         Lsn sourceEnd = pass == Pass.EVICT_CLEAN ? null : source.end();
         BitSet staying = spared.apply(file);
-        int extent = map.extent(file);
+        int extent = Math.min(piece.end(), map.extent(file));
         List<Piece> changed = new ArrayList<>();
         int waiting = 0;
         long done = 0;
-        int block = map.nextKnown(file, 0, extent);
+        int block = map.nextKnown(file, piece.first(), extent);
         while (block < extent && done < most && !withoutHoles && !closed.getAsBoolean()) {
             int limit = block + (int) Math.min(extent - block, most - done - waiting);
             int end = block;

@@ -14,11 +14,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.stream.IntStream;
 
 /**
  * Which blocks of which files are on the local disk: a file that the agent and all processes of one PostgreSQL server have
@@ -403,12 +405,13 @@ final class PresenceMap {
         return end;
     }
 
-    /** The blocks of a file that take disk space, and those of them that are newer than the source. */
-    record Local(int resident, int dirty) {}
+    /** The blocks of a file that take disk space, those of them that are newer than the source, and those that were used. */
+    record Local(int resident, int dirty, int used) {}
 
     Local local(int index) {
         int resident = 0;
         int dirty = 0;
+        int used = 0;
         int extent = extent(index);
         for (int block = nextKnown(index, 0, extent);
                 block < extent;
@@ -417,8 +420,9 @@ final class PresenceMap {
             int here = flags(states, READABLE) & ~flags(states, CUT);
             resident += Integer.bitCount(here);
             dirty += Integer.bitCount(here & flags(states, DIRTY));
+            used += Integer.bitCount(here & flags(states, USED));
         }
-        return new Local(resident, dirty);
+        return new Local(resident, dirty, used);
     }
 
     /** Moves one flag of each state in a word to that state's lowest bit, and clears the other bits. */
@@ -539,24 +543,43 @@ final class PresenceMap {
 
     /** Returns at most {@code most} local blocks that have been read or written, in the order of the files. */
     List<BlockRange> used(int most) {
-        List<BlockRange> ranges = new ArrayList<>();
-        int left = most;
+        int[] wanted = new int[files()];
         int leftOfSlrus = most / SLRU_SHARE;
-        for (int file = 0; file < files() && left > 0; file++) {
-            if (place(file) == HERE && isSlru(file)) {
-                int allowed = Math.min(left, leftOfSlrus);
-                int added = allowed - addUsed(file, allowed, ranges);
-                leftOfSlrus -= added;
-                left -= added;
-            } else if (place(file) == HERE) {
-                left = addUsed(file, left, ranges);
+        for (int file = 0; file < wanted.length; file++) {
+            wanted[file] = place(file) == HERE ? local(file).used() : 0;
+            if (isSlru(file)) {
+                wanted[file] = Math.min(wanted[file], leftOfSlrus);
+                leftOfSlrus -= wanted[file];
+            }
+        }
+        int[] allowed = equalShares(wanted, most);
+        List<BlockRange> ranges = new ArrayList<>();
+        for (int file = 0; file < allowed.length; file++) {
+            if (allowed[file] > 0) {
+                addUsed(file, allowed[file], ranges);
             }
         }
         return ranges;
     }
 
-    /** Adds to {@code ranges}, and returns how many more blocks may be added. */
-    private int addUsed(int file, int most, List<BlockRange> ranges) {
+    /** Small files get all that they want, because catalogs and indexes are read more often than large tables. */
+    private static int[] equalShares(int[] wanted, int most) {
+        List<Integer> modestFirst = IntStream.range(0, wanted.length)
+                .filter(file -> wanted[file] > 0)
+                .boxed()
+                .sorted(Comparator.comparingInt(file -> wanted[file]))
+                .toList();
+        int[] shares = new int[wanted.length];
+        int left = most;
+        for (int i = 0; i < modestFirst.size(); i++) {
+            int file = modestFirst.get(i);
+            shares[file] = Math.min(wanted[file], Math.ceilDiv(left, modestFirst.size() - i));
+            left -= shares[file];
+        }
+        return shares;
+    }
+
+    private void addUsed(int file, int most, List<BlockRange> ranges) {
         int left = most;
         int blocks = extent(file);
         int first = nextKnown(file, 0, blocks);
@@ -571,7 +594,6 @@ final class PresenceMap {
             }
             first = nextKnown(file, end + 1, blocks);
         }
-        return left;
     }
 
     private static boolean isUsed(int state) {

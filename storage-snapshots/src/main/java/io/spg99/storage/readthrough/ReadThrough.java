@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToIntFunction;
 
 /**
@@ -27,6 +28,7 @@ import java.util.function.ToIntFunction;
  *   <li>{@link PresenceMap} says which blocks are local, and is shared with PostgreSQL's processes.
  *   <li>{@link AgentSocket} takes their requests, on the thread of the {@link EventLoop}.
  *   <li>{@link BlockFetcher} asks the source, and writes the blocks through {@link BlockFiles}.
+ *   <li>{@link WholeFiles} tells it which files to fetch whole.
  *   <li>{@link PassingReads} fetches the blocks that a full cache does not store.
  *   <li>{@link Evictor} keeps the cache within its limit.
  *   <li>{@link CacheStatistics} counts.
@@ -333,7 +335,7 @@ public final class ReadThrough implements AutoCloseable {
      * Returns the local blocks that have been read or written, in the order of the files. The next generation will need
      * them soon.
      *
-     * @param most the largest number of blocks to return
+     * @param most the largest number of blocks to return; the files with most of them are cut to an equal number
      */
     public List<BlockRange> used(int most) {
         return map.used(most);
@@ -362,6 +364,18 @@ public final class ReadThrough implements AutoCloseable {
      */
     public long evict(long blocks) throws IOException {
         return evictor.evict(blocks);
+    }
+
+    /**
+     * From now on, a file is fetched whole after repeated misses of single blocks, if the cache has room for it. Only the first
+     * call counts.
+     *
+     * @param readsBucket  tells, without blocking, whether the source is a bucket at present, and not a Pageserver or a disk
+     * @param usedLastTime about how many blocks of each file the previous server has used
+     */
+    public void fetchWholeFiles(
+            WholeFileBudget budget, BooleanSupplier readsBucket, Map<RelationFile, Integer> usedLastTime) {
+        fetcher.allowWholeFiles(budget, readsBucket, Map.copyOf(usedLastTime));
     }
 
     /** Makes the limit of the settings a share, beyond which a {@link SharedDisk} may let the cache grow. */
@@ -401,6 +415,11 @@ public final class ReadThrough implements AutoCloseable {
                 figures.totalBlocks(),
                 figures.residentBlocks(),
                 evictor.keptBlocks(figures));
+    }
+
+    /** Whole files are fetched only while the cache has fewer blocks than this. */
+    void fillUpTo(long blocks) {
+        evictor.setUnclaimedBlocks(blocks);
     }
 
     /** See {@link Evictor#lend}. A cache with a hard limit takes no loan, but evicts what writes have added. */

@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import io.spg99.storage.file.DiskSize;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -96,7 +97,7 @@ public final class SharedDisk implements AutoCloseable {
             while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 pause = QUIET_INTERVAL;
                 try {
-                    long total = disk.getTotalSpace();
+                    long total = DiskSize.of(disk);
                     long free = disk.getUsableSpace();
                     long spare = total == 0 ? -UNKNOWN_SHORTAGE : free - reserve(total, nearlyFull.applyAsLong(total));
                     long room = total == 0 ? ANY_ROOM : (free - leastFree.applyAsLong(total)) / RelationFile.BLOCK;
@@ -133,7 +134,12 @@ public final class SharedDisk implements AutoCloseable {
         List<Claim> claims = all.stream().map(ReadThrough::claim).toList();
         long loan = loan(claims, spare);
         long most = most(claims, room);
-        all.forEach(cache -> cache.lend(loan, most));
+        long unclaimed = Math.max(
+                0, spare - claims.stream().mapToLong(Claim::unusedShare).sum());
+        for (int i = 0; i < all.size(); i++) {
+            all.get(i).lend(loan, most);
+            all.get(i).fillUpTo(claims.get(i).share + claims.get(i).borrowed() + unclaimed);
+        }
         return claims.stream()
                 .anyMatch(claim -> (claim.borrows && claim.resident > claim.share / 2)
                         || (room < NEAR_BLOCKS && claim.unusedShare() > Math.max(0, room)));

@@ -61,8 +61,8 @@ class LargePresenceMapTest {
         assertTrue(map.change(file, block, PresenceMap.MISSING, CHANGED));
         markChangedUnnoticed(file, block + 1);
 
-        assertEquals(new PresenceMap.Local(1, 1), map.local(file));
-        assertEquals(new PresenceMap.Local(0, 0), map.local(file + 1));
+        assertEquals(new PresenceMap.Local(1, 1, 1), map.local(file));
+        assertEquals(new PresenceMap.Local(0, 0, 0), map.local(file + 1));
         assertEquals(List.of(new BlockRange(segment(file), block, 1)), map.used(100));
         assertEquals(
                 List.of(block),

@@ -305,6 +305,37 @@ class ReadThroughPostgresTest {
     }
 
     @Test
+    void givenAStandby_whenReplayAndAQueryMissManyBlocks_thenOnlyTheQueryFetchesTheWholeTable() throws Exception {
+        WholeFileBudget budget = new WholeFileBudget(2, () -> WholeFileBudget.Use.ALONE);
+        try (Started primary = start(TestCluster.source(original), ReadThroughSettings.DEFAULT);
+                Started standby = start(
+                        TestCluster.source(original),
+                        ReadThroughSettings.DEFAULT,
+                        Map.of("standby.signal", "", "postgresql.auto.conf", """
+                                primary_conninfo = 'host=%s user=postgres'
+                                recovery_prefetch = off
+                                """.formatted(
+                                        primary.cluster().pgdata)))) {
+            standby.agent().fetchWholeFiles(budget, () -> false, Map.of());
+            // Without page images, replay has to read each block.
+            primary.cluster()
+                    .execute("alter system set full_page_writes = off", "select pg_reload_conf()", "checkpoint");
+            String rows =
+                    "select count((select 1 from accounts where aid = g * 77773 %% 300000 + 1 %s)) from generate_series(%d, %d) g";
+            primary.cluster().query(rows.formatted("for update", 1, 1000));
+            String replayed = "select pg_last_wal_replay_lsn() >= '%s'"
+                    .formatted(primary.cluster().query("select pg_switch_wal()"));
+            await().atMost(HANG).until(() -> standby.cluster().query(replayed).equals("t"));
+            assertTrue(standby.agent().figures().misses() > 700, standby.agent().figures()::toString);
+            assertEquals(0, budget.requestedBlocks());
+
+            standby.cluster().query(rows.formatted("and bid >= 0", 1001, 4000));
+
+            assertTrue(budget.requestedBlocks() > 0);
+        }
+    }
+
+    @Test
     void givenWaitingReads_whenATransactionTimesOutAClientLeavesOrRecoveryConflicts_thenOnlyThoseEnd()
             throws Exception {
         Silent source = new Silent();

@@ -1198,7 +1198,7 @@ class ReadThroughTest {
             assertEquals(bytes(3, 0), process.call("read " + global + " " + 4 * BLOCK + " " + 3 * BLOCK));
         }
         assertEquals(List.of(new BlockRange(SHARED, 4, 3), new BlockRange(SMALL, 0, 2)), agent.used(1000));
-        assertEquals(List.of(new BlockRange(SHARED, 4, 2)), agent.used(2));
+        assertEquals(List.of(new BlockRange(SHARED, 4, 1), new BlockRange(SMALL, 0, 1)), agent.used(2));
         assertEquals(List.of(new BlockRange(SMALL, 0, 1)), source.requests);
     }
 

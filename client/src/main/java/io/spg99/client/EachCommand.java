@@ -48,7 +48,7 @@ final class EachCommand {
                 .option("--check COMMAND", "A shell command that must succeed after each canary.")
                 .option("--parallel N", "How many databases run at a time (default: " + DEFAULT_PARALLEL + ").")
                 .option("--max-failures N", "Start no more runs after this many failures (default: 1).")
-                .option("--run-timeout DURATION", "End a run after this long. Its outcome is then unknown.")
+                .option("--run-timeout DURATION", "End each run of a program or a query after this long.")
                 .option("--allow-unconnected", "Accept a program that does not connect to its database.")
                 .option("--state FILE", "Record each run here, so that the same command can continue.")
                 .option("--retry", "Also repeat the runs whose outcome is unknown, or whose check has failed.")
@@ -94,7 +94,9 @@ final class EachCommand {
         requireIf(call, "--retry", call.has("--state"), "--state");
         requireIf(call, "--include-expiring", !call.has("--from"), "a pattern");
         requireIf(call, "--allow-unconnected", !call.program().isEmpty(), "a program");
-        requireIf(call, "--run-timeout", !call.program().isEmpty() || call.has("--check"), "a program");
+        if (runTimeout(call).isPresent() && call.has("--upgrade-to") && !call.has("--check")) {
+            throw Failure.wrongCall("--run-timeout does not limit an upgrade: use --max-pause or --timeout");
+        }
         requireIf(call, "--postgres-build", call.has("--upgrade-to"), "--upgrade-to");
         requireIf(call, "--max-pause", call.has("--upgrade-to"), "--upgrade-to");
         if (call.output().format().equals("csv") && (!call.has("--sql") || call.has("--dry-run"))) {

@@ -11,6 +11,7 @@ import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -81,7 +82,8 @@ final class EachQuery {
 
     /** A result that has to wait is read to its end first, so that its session holds no locks meanwhile. */
     private EachResult query(Selected database, DatabaseName name) {
-        try (ReadOnlyQuery query = ReadOnlyQuery.run(endpoint(access.dsn(name)), call.required("--sql"))) {
+        Duration limit = EachCommand.runTimeout(call).orElse(Duration.ZERO);
+        try (ReadOnlyQuery query = ReadOnlyQuery.run(endpoint(access.dsn(name)), call.required("--sql"), limit)) {
             if (!hasTurn(database)) {
                 query.spool(spoolDirectory(), call.output()::requireOpen);
             }

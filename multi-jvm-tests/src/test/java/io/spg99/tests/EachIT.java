@@ -124,6 +124,15 @@ class EachIT {
     }
 
     @Test
+    void theRunTimeoutCancelsAQuery() throws Exception {
+        Outcome outcome =
+                cli.run("each", shop.name() + "/app", "--sql", "SELECT pg_sleep(3600)", "--run-timeout", "1s");
+
+        assertEquals(1, outcome.exitCode(), outcome::toString);
+        assertTrue(outcome.err().contains("statement timeout"), outcome.err());
+    }
+
+    @Test
     void theWakesOfAQueryAndOfAProgramAreInTheBackground() throws Exception {
         shop.put("asked", "{}");
         shop.put("run", "{}");

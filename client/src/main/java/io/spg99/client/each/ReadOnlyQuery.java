@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,12 +41,15 @@ public final class ReadOnlyQuery implements AutoCloseable {
     private final ResultSpool spool = new ResultSpool();
     private final QueryRows rows;
 
-    private ReadOnlyQuery(Connection connection, String sql) throws SQLException, IOException {
+    private ReadOnlyQuery(Connection connection, String sql, Duration limit) throws SQLException, IOException {
         this.connection = connection;
         if (!"on".equals(connection.unwrap(PGConnection.class).getParameterStatus(READ_ONLY))) {
             throw new SQLException("the database cannot enforce a read-only session, so the query was not run");
         }
         Sql.execute(connection, "SET TimeZone = 'UTC'");
+        if (!limit.isZero()) {
+            Sql.execute(connection, "SET statement_timeout = " + Math.min(limit.toMillis(), Integer.MAX_VALUE));
+        }
         // The transaction is never committed.
         Sql.execute(connection, "BEGIN");
         PGStream server = streamOf(connection);
@@ -61,12 +65,17 @@ public final class ReadOnlyQuery implements AutoCloseable {
 
     /** @throws TransferFailure with the server's message */
     public static ReadOnlyQuery run(Endpoint database, String sql) {
+        return run(database, sql, Duration.ZERO);
+    }
+
+    /** @param limit after which the server cancels the query; zero keeps the database's own limit */
+    public static ReadOnlyQuery run(Endpoint database, String sql, Duration limit) {
         Connection connection = database.with("application_name", "spg99 each")
                 .with("options", "-c " + READ_ONLY + "=on")
                 .connect(Map.of());
         ReadOnlyQuery query = null;
         try {
-            query = new ReadOnlyQuery(connection, sql);
+            query = new ReadOnlyQuery(connection, sql, limit);
             return query;
         } catch (SQLException e) {
             throw new TransferFailure(TransferFailure.reason(e));

@@ -44,7 +44,7 @@ export function askToSchedule(path, { installed, time_zone: zone }, then) {
         >${t('job_schedule')}<input name="schedule" required value="0 3 * * *" autocomplete="off" spellcheck="false" />
         <small>${t('job_schedule_hint', { zone })}</small></label
       >
-      <label>${t('job_command')}<textarea name="command" required rows="4" spellcheck="false"></textarea><small>${t('job_command_hint')}</small></label>
+      <label>${t('job_command')}<textarea name="command" required spellcheck="false"></textarea><small>${t('job_command_hint')}</small></label>
       ${installed ? nothing : html`<p>${t('job_installs')}</p>`}`,
     work: async (form) => {
       const [name, schedule, command] = ['name', 'schedule', 'command'].map((field) => String(form.get(field)));

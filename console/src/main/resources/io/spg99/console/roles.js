@@ -95,6 +95,11 @@ export class RolesPage {
 
   close() {}
 
+  /** @param {import('./types.js').Statement[]} statements */
+  change(statements) {
+    return administer(this.path, statements.map((statement) => ({ ...statement, query: ownStatement(statement.query) })));
+  }
+
   /** @param {string} [role] without one, a new role is meant @returns {Promise<Sharing>} */
   sharingOf(role) {
     return get(`${this.path}/role-sharing${role === undefined ? '' : `?${new URLSearchParams({ role })}`}`);
@@ -114,7 +119,7 @@ export class RolesPage {
         const [name, password, rights] = ['name', 'password', 'rights'].map((field) => String(form.get(field)));
         checkName(name);
         const grants = RIGHTS[rights].map((role) => ({ query: `GRANT ${role} TO ${quoted(name)}` }));
-        await administer(this.path, [{ query: `CREATE ROLE ${quoted(name)} LOGIN` }, ...grants, ...(await setPassword(name, password))]);
+        await this.change([{ query: `CREATE ROLE ${quoted(name)} LOGIN` }, ...grants, ...(await setPassword(name, password))]);
         this.open();
         this.showDsn(name, password);
       },
@@ -131,7 +136,7 @@ export class RolesPage {
       view: () => html`<p>${t('rotate_hint')}</p>${sharingView('role_shared_change', sharing)}${passwordView(offered)}`,
       work: async (form) => {
         const password = String(form.get('password'));
-        await administer(this.path, await setPassword(name, password));
+        await this.change(await setPassword(name, password));
         this.showDsn(name, password);
       },
     });
@@ -147,7 +152,7 @@ export class RolesPage {
       dangerous: canLogin,
       view: () => html`<p>${t(`${word}_hint`)}</p>${sharingView('role_shared_change', sharing)}`,
       work: async () => {
-        await administer(this.path, [{ query: ownStatement(`ALTER ROLE ${quoted(name)} ${canLogin ? 'NOLOGIN' : 'LOGIN'}`) }]);
+        await this.change([{ query: `ALTER ROLE ${quoted(name)} ${canLogin ? 'NOLOGIN' : 'LOGIN'}` }]);
         say(t(`${word}_done`, { name }));
         await this.open();
       },
@@ -169,7 +174,7 @@ export class RolesPage {
         ${policies > 0 ? html`<p>${t('role_drop_policies', { count: count(policies) })}</p>` : nothing}
         ${sharingView(sharing.drop_is_shared ? 'role_shared_drop' : 'role_shared_stays', sharing)}`,
       work: async () => {
-        await administer(this.path, statements.map((query) => ({ query: ownStatement(query) })));
+        await this.change(statements.map((query) => ({ query })));
         say(t('role_drop_done', { name }));
         await this.open();
       },

@@ -8,7 +8,8 @@ const ROLE_WORDS = {
     role_shared_alone: 'The role is shared, but no other database has it now.',
     role_shared_new: 'The role will be shared. It gets the same password and access in these databases: {names}.',
     role_shared_change: 'The role is shared, so this also applies in these databases: {names}.',
-    role_shared_drop: 'The role is shared, so these databases lose it too: {names}. Its objects there stay with a role that cannot log in.',
+    role_shared_drop:
+      'The role is shared, so these databases lose it too: {names}. Its objects there stay with a role that cannot log in. While it owns one of those databases, it cannot be dropped.',
     role_shared_stays: 'The role is shared, and stays in these databases: {names}. A role that was created in postgres can be dropped only there.',
     role_more_databases: 'and {count} more',
     role_lock: 'Lock',
@@ -33,7 +34,8 @@ const ROLE_WORDS = {
     role_shared_alone: 'Роль общая, но сейчас её нет ни в одной другой базе.',
     role_shared_new: 'Роль будет общей. Она получит тот же пароль и доступ в этих базах: {names}.',
     role_shared_change: 'Роль общая, поэтому изменение коснётся и этих баз: {names}.',
-    role_shared_drop: 'Роль общая, поэтому она исчезнет и из этих баз: {names}. Её объекты там останутся у роли без права входа.',
+    role_shared_drop:
+      'Роль общая, поэтому она исчезнет и из этих баз: {names}. Её объекты там останутся у роли без права входа. Пока она владеет одной из этих баз, удалить её нельзя.',
     role_shared_stays: 'Роль общая и останется в этих базах: {names}. Роль, созданную в postgres, можно удалить только там.',
     role_more_databases: 'и ещё {count}',
     role_lock: 'Заблокировать',

@@ -67,6 +67,8 @@ class PlatformSessionsIT {
                 Statement statement = connection.createStatement()) {
             statement.execute(INSTALL);
             assertEquals(200, api.get(path + "/jobs").status());
+            String asConsole = "{\"queries\":[{\"query\":\"/* spg99 */ SELECT 1\"}],\"read_only\":true}";
+            assertEquals(200, api.post(path + "/sql", asConsole).status());
             ApiClient.Answer diff = api.get(path + "/diff?against=" + dev.get("database"));
             assertEquals(200, diff.status(), diff::toString);
             statement.execute(sameAsPlatforms);
@@ -76,10 +78,11 @@ class PlatformSessionsIT {
 
         JsonNode causes = api.get(path).body().path("awake_because");
         assertEquals(
-                Set.of("shop", "SPG99 platform: list of jobs", "SPG99 platform: schema diff"),
+                Set.of("shop", "spg99_http", "SPG99 platform: list of jobs", "SPG99 platform: schema diff"),
                 Set.copyOf(causes.findValuesAsText("application_name")));
         for (JsonNode cause : causes) {
-            boolean ofUser = cause.path("application_name").asText().equals("shop");
+            boolean ofUser = Set.of("shop", "spg99_http")
+                    .contains(cause.path("application_name").asText());
             assertEquals(!ofUser, cause.path("platform").asBoolean(), cause::toString);
             assertEquals(ofUser, cause.path("message").asText().startsWith("a client"), cause::toString);
         }

@@ -16,6 +16,9 @@ public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
     /** In one request: each takes memory beside its text. */
     public static final int MAX_STATEMENTS = 10_000;
 
+    /** The statistics hide statements that begin like this, and so also the BEGIN and COMMIT around them. */
+    private static final String PLATFORM_MARK = "/* spg99 */ ";
+
     /**
      * @param isList    whether the answer is a list of results, even of one
      * @param isScript  whether an error stands in the answer, after the results of the statements before it, instead of being the answer
@@ -40,9 +43,10 @@ public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
      */
     public static SqlWork transaction(String begin, List<SqlStatement> statements, boolean rawText, boolean arrayMode) {
         List<SqlStatement> body = new ArrayList<>();
-        body.add(SqlStatement.around(begin));
+        String mark = statements.stream().allMatch(one -> one.text().startsWith(PLATFORM_MARK)) ? PLATFORM_MARK : "";
+        body.add(SqlStatement.around(mark + begin));
         body.addAll(statements);
-        SqlStatement end = body.getLast().endsTransaction() ? body.removeLast() : SqlStatement.around("COMMIT");
+        SqlStatement end = body.getLast().endsTransaction() ? body.removeLast() : SqlStatement.around(mark + "COMMIT");
         return new SqlWork(List.of(body, List.of(end)), new Form(true, false, rawText, arrayMode), 0);
     }
 

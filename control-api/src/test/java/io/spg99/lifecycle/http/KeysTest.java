@@ -90,7 +90,8 @@ class KeysTest {
             TestApi.Answer answer = reader.send(route.method().value(), path(route, "looked_at"), "{}");
             boolean looks = route.method().value().equals("GET")
                     && !route.pattern()
-                            .matches(".*(credentials|required-script|rotation|timelines|diff|jobs|table-restores).*");
+                            .matches(
+                                    ".*(credentials|required-script|rotation|timelines|diff|jobs|table-restores|role-sharing).*");
             // There is no such restore point or operation.
             int allowed = route.pattern().matches(".*\\{(point|operation)}") ? 404 : 200;
             assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());

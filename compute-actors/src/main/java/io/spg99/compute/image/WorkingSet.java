@@ -7,6 +7,7 @@ import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,9 @@ final class WorkingSet {
 
     /** Joining ranges across a wider gap would fetch mostly blocks that nobody has read. */
     private static final int WIDEST_GAP = 16;
+
+    /** So many blocks are compressed together. */
+    private static final int GROUP = 8;
 
     private final AtomicBoolean fetching = new AtomicBoolean();
 
@@ -113,25 +117,33 @@ final class WorkingSet {
     /**
      * Estimates from a prewarm list how many blocks of each file its server has used. A full list has only the first used
      * blocks of its largest files, so the rest of a file is taken to be used as densely.
+     *
+     * <p>From one block in each compressed group on, a file is fetched whole. That pays only if the blocks are spread over it,
+     * so the result stays below that number if they are in less than half of its groups, as the latest rows of a table are.
      */
     static Map<RelationFile, Integer> blocksByFile(
             List<BlockRange> list, int limit, ToIntFunction<RelationFile> sizes) {
         Map<RelationFile, Integer> blocks = new HashMap<>();
         Map<RelationFile, Integer> ends = new HashMap<>();
+        Map<RelationFile, BitSet> groups = new HashMap<>();
         for (BlockRange range : list) {
+            int end = range.first() + range.count();
             blocks.merge(range.file(), range.count(), Integer::sum);
-            ends.merge(range.file(), range.first() + range.count(), Math::max);
+            ends.merge(range.file(), end, Math::max);
+            groups.computeIfAbsent(range.file(), file -> new BitSet())
+                    .set(range.first() / GROUP, Math.ceilDiv(end, GROUP));
         }
         // The stored list lacks free space maps, so a full one is a little shorter than the limit.
-        if (blocks.values().stream().mapToLong(Integer::longValue).sum() >= limit - limit / 16) {
-            int longest = blocks.values().stream().max(Integer::compare).orElse(0);
-            blocks.replaceAll((file, count) -> count < longest - 1
-                    ? count
-                    : Math.clamp(
-                            (long) count * sizes.applyAsInt(file) / ends.getOrDefault(file, count),
-                            count,
-                            Integer.MAX_VALUE));
-        }
+        boolean isFull = blocks.values().stream().mapToLong(Integer::longValue).sum() >= limit - limit / 16;
+        int longest = blocks.values().stream().max(Integer::compare).orElse(0);
+        blocks.replaceAll((file, count) -> {
+            int size = sizes.applyAsInt(file);
+            int seen = isFull && count >= longest - 1 ? ends.getOrDefault(file, size) : size;
+            int estimate = seen < size ? Math.clamp((long) count * size / seen, count, Integer.MAX_VALUE) : count;
+            boolean isSpread =
+                    2L * GROUP * groups.getOrDefault(file, new BitSet()).cardinality() >= seen;
+            return isSpread ? estimate : Math.min(estimate, size / GROUP - 1);
+        });
         return blocks;
     }
 

@@ -53,9 +53,21 @@ class WorkingSetTest {
     @Test
     void theUseOfAFileIsCountedFromItsListAndEstimatedIfTheListIsFull() {
         List<BlockRange> list =
-                List.of(new BlockRange(FILE, 0, 40), new BlockRange(FILE, 160, 40), new BlockRange(OTHER, 0, 20));
+                List.of(new BlockRange(FILE, 0, 40), new BlockRange(FILE, 120, 40), new BlockRange(OTHER, 0, 20));
 
         assertEquals(Map.of(FILE, 80, OTHER, 20), WorkingSet.blocksByFile(list, 1000, file -> 10_000));
-        assertEquals(Map.of(FILE, 4000, OTHER, 20), WorkingSet.blocksByFile(list, 100, file -> 10_000));
+        assertEquals(Map.of(FILE, 5000, OTHER, 20), WorkingSet.blocksByFile(list, 100, file -> 10_000));
+    }
+
+    @Test
+    void aUseThatIsConfinedToOnePartOfAFileCountsAsLessThanAnEighthOfIt() {
+        List<BlockRange> latestRows = List.of(new BlockRange(FILE, 13_500, 2500));
+        List<BlockRange> scattered = IntStream.range(0, 2500)
+                .mapToObj(i -> new BlockRange(FILE, i * 6, 1))
+                .toList();
+
+        assertEquals(Map.of(FILE, 1999), WorkingSet.blocksByFile(latestRows, 8192, file -> 16_000));
+        assertEquals(Map.of(FILE, 1999), WorkingSet.blocksByFile(latestRows, 2500, file -> 16_000));
+        assertEquals(Map.of(FILE, 2500), WorkingSet.blocksByFile(scattered, 8192, file -> 16_000));
     }
 }

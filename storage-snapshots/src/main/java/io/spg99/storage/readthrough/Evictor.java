@@ -245,9 +245,7 @@ final class Evictor {
 
     /** Notes blocks that are being fetched for a scan. They are evicted first if their relation does not fit. */
     void noteScan(Piece fetched) {
-        if (largeScans.isLargerThan(fetched.file(), limitBlocks - stepBlocks)) {
-            largeScans.add(fetched);
-        }
+        largeScans.note(fetched, limitBlocks - stepBlocks);
     }
 
     void setUnclaimedBlocks(long blocks) {

@@ -22,14 +22,71 @@ final class LargeScans {
     private final Deque<Piece> passed = new ArrayDeque<>();
     private long currentBlocks;
 
+    /** @param before how many blocks of large relations had been fetched before this piece */
+    private record Fetch(Piece piece, long before) {}
+
+    private final Deque<Fetch> history = new ArrayDeque<>();
+    private long fetchedBlocks;
+
     /** @param window how many of the latest blocks stay */
     LargeScans(PresenceMap map, long window) {
         this.map = map;
         this.window = window;
     }
 
+    /**
+     * Notes blocks that are being fetched for a scan. A repeated scan of a range that fits is left to the usual eviction,
+     * because it would otherwise displace only itself, for ever. Such a scan fetches the same block again much sooner than
+     * a scan of the whole relation does, which first fetches all else that does not fit.
+     *
+     * @param room how many blocks the cache can keep
+     */
+    synchronized void note(Piece fetched, long room) {
+        if (!isLargerThan(fetched.file(), room)) {
+            return;
+        }
+        long since = fetchedSince(fetched);
+        remember(fetched);
+        boolean isRangeThatFits = since < room && isLargerThan(fetched.file(), room + 2 * since);
+        if (!isRangeThatFits) {
+            add(fetched);
+        }
+    }
+
+    /** Returns how many blocks have been fetched since the last fetch of this piece's first block. */
+    private long fetchedSince(Piece piece) {
+        for (Fetch earlier : history.reversed()) {
+            if (earlier.piece.file() == piece.file() && earlier.piece.covers(piece.first())) {
+                return fetchedBlocks - earlier.before - (piece.first() - earlier.piece.first());
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
+    private void remember(Piece fetched) {
+        Fetch last = history.peekLast();
+        if (last != null && follows(fetched, last.piece)) {
+            history.removeLast();
+            history.addLast(new Fetch(joined(last.piece, fetched), last.before));
+        } else {
+            history.addLast(new Fetch(fetched, fetchedBlocks));
+        }
+        if (history.size() > MOST_PIECES) {
+            history.removeFirst();
+        }
+        fetchedBlocks += fetched.count();
+    }
+
+    private static boolean follows(Piece piece, Piece earlier) {
+        return earlier.file() == piece.file() && earlier.end() == piece.first();
+    }
+
+    private static Piece joined(Piece earlier, Piece piece) {
+        return new Piece(earlier.file(), earlier.first(), earlier.count() + piece.count());
+    }
+
     /** Whether the relation of this file has more blocks than that, as far as the map knows. */
-    boolean isLargerThan(int file, long blocks) {
+    private boolean isLargerThan(int file, long blocks) {
         RelationFile name = map.file(file);
         long segment = blocks / PresenceMap.SEGMENT_BLOCKS;
         if (name.segment() != segment) {
@@ -42,7 +99,7 @@ final class LargeScans {
         return map.extent(file) > blocks % PresenceMap.SEGMENT_BLOCKS;
     }
 
-    synchronized void add(Piece fetched) {
+    private void add(Piece fetched) {
         current.addLast(fetched);
         currentBlocks += fetched.count();
         while (currentBlocks > window) {
@@ -59,9 +116,9 @@ final class LargeScans {
             map.change(piece.file(), block, PresenceMap.DIRTY_UNUSED | PresenceMap.USED, PresenceMap.DIRTY_UNUSED);
         }
         Piece last = passed.peekLast();
-        if (last != null && last.file() == piece.file() && last.end() == piece.first()) {
+        if (last != null && follows(piece, last)) {
             passed.removeLast();
-            passed.addLast(new Piece(last.file(), last.first(), last.count() + piece.count()));
+            passed.addLast(joined(last, piece));
         } else {
             passed.addLast(piece);
         }

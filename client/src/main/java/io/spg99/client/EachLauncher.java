@@ -167,8 +167,8 @@ final class EachLauncher implements AutoCloseable {
         Optional<EachVerification> wanted = EachVerification.of(call.caller())
                 .map(asked -> new EachVerification(asked.mode(), asked.roots().or(() -> platformCa)));
         wanted.ifPresent(asked -> environment.put("PGSSLMODE", asked.mode()));
-        // SQLAlchemy knows only this scheme. With uselibpqcompat, node-postgres would not check the certificate.
-        String plain = dsn.uri().replaceFirst("^postgres:", "postgresql:").replaceFirst("\\?.*", "?sslmode=require");
+        // SQLAlchemy knows only this scheme.
+        String plain = dsn.uri().replaceFirst("^postgres:", "postgresql:");
         String url = wanted.map(asked -> asked.inUrl(plain, "")).orElse(plain);
         urlVariables.forEach(variable -> environment.put(variable, url));
         // Without a version, PgJDBC sends the application's name only after the login.

@@ -332,7 +332,7 @@ final class DatabaseCommands {
         Json accepted =
                 call.api().post(call.database().path() + "/scale", Json.object().with("profile", profile));
         sayLimits(call, call.database(), accepted);
-        finish(call, accepted, DatabaseWaits.size(call, accepted, profile));
+        finish(call, accepted, DatabaseWaits.size(call, profile));
     }
 
     private static void finish(Call call, Json accepted, Predicate<Json> done) {

@@ -1,7 +1,8 @@
 package io.spg99.client;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -9,6 +10,9 @@ import java.util.function.Predicate;
  * follows its event. The number of the generation only rises, with each start of a writer.
  */
 final class DatabaseWaits {
+
+    /** The server tells its time in whole seconds. */
+    private static final Duration CLOCK_ERROR = Duration.ofSeconds(1);
 
     private DatabaseWaits() {}
 
@@ -48,18 +52,19 @@ final class DatabaseWaits {
     }
 
     /** Another user or the autoscaler can choose a further size during the wait. */
-    static Predicate<Json> size(Call call, Json accepted, String size) {
+    static Predicate<Json> size(Call call, String size) {
+        long began = System.nanoTime();
         return database -> {
             String target = database.text("target_profile");
             if (target.equals(size) || database.isNull("target_profile")) {
                 return hasSize(database, size);
             }
-            if (database.text("current_profile").equals(size)
-                    || state(call, accepted).equals("succeeded")) {
+            String outcome = database.text("current_profile").equals(size) ? "succeeded" : outcome(call, size, began);
+            if (outcome.equals("succeeded")) {
                 call.say("%s got the size %s, and %s has been chosen since.".formatted(call.database(), size, target));
                 return true;
             }
-            if (state(call, accepted).equals("running")) {
+            if (outcome.equals("running")) {
                 return false;
             }
             throw Failure.failed("%s was not seen at the size %s, because %s has been chosen since"
@@ -72,12 +77,23 @@ final class DatabaseWaits {
                 && List.of("STEADY", "COOLDOWN").contains(database.text("scale_state"));
     }
 
-    /** Returns the state of the operation that the request has begun, or an empty text without a record. */
-    private static String state(Call call, Json accepted) {
-        return Optional.of(accepted.text("operation_id"))
-                .filter(id -> !id.isEmpty())
-                .flatMap(id -> call.api().find(Api.path("v2", "operations", id)))
-                .map(operation -> operation.text("state"))
+    /**
+     * Returns the state of the change to this size, or an empty text without a record. The answer to the request names
+     * none, because the change begins later.
+     *
+     * @param began the {@link System#nanoTime} of that answer
+     */
+    private static String outcome(Call call, String size, long began) {
+        String path = Api.query("/v2/operations", "database", call.database().toString(), "kind", "resize");
+        List<Json> newestFirst =
+                call.api().getIfAllowed(path).map(page -> page.items("items")).orElse(List.of());
+        Instant asked = call.api().now().minusNanos(System.nanoTime() - began).minus(CLOCK_ERROR);
+        return newestFirst.stream()
+                .filter(change -> change.text("target").equals(size))
+                .filter(change -> change.isNull("ended_at")
+                        || Instant.parse(change.text("ended_at")).isAfter(asked))
+                .map(change -> change.text("state"))
+                .findFirst()
                 .orElse("");
     }
 

@@ -79,12 +79,20 @@ class DatabaseWaitsTest {
 
     @Test
     void aSizeCountsThatAnotherHasFollowed_butNotOneThatWasReplacedBeforeItsTurn() throws IOException {
-        Json accepted = sized("L1", "L2").with("operation_id", "7");
-        Json succeeded = Json.object().with("state", "succeeded");
+        Json accepted = sized("L1", "L2");
 
         expect(0, run("db scale a/b L2", accepted, sized("L2", "L3")), "got the size L2, and L3 has been chosen since");
-        expect(0, run("db scale a/b L2", accepted, sized("L3", "L3"), succeeded));
-        expect(1, run("db scale a/b L2", sized("L1", "L2"), sized("L1", "L3")), "was not seen at the size L2");
+        expect(0, run("db scale a/b L2", accepted, sized("L3", "L3"), changeEndedAt("2999-01-01T00:00:00Z")));
+        expect(
+                1,
+                run("db scale a/b L2", accepted, sized("L1", "L3"), changeEndedAt("2001-01-01T00:00:00Z")),
+                "was not seen at the size L2");
+    }
+
+    private static Json changeEndedAt(String time) {
+        Json change =
+                Json.object().with("target", "L2").with("state", "succeeded").with("ended_at", time);
+        return Json.object().with("items", Json.list(List.of(change)));
     }
 
     @Test

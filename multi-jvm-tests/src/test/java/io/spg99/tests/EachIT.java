@@ -118,6 +118,10 @@ class EachIT {
 
         List<String> lines = report.await().good().out().lines().toList();
         assertEquals(302, lines.size());
+        Awaitility.await().untilAsserted(() -> {
+            String counted = cli.run("queries", shop.name() + "/crm").out();
+            assertTrue(counted.contains("SELECT repeat("), counted);
+        });
         assertEquals(
                 (shop.name() + "/crm,\"\"").length() + 60_000_000,
                 lines.getLast().length());

@@ -58,6 +58,8 @@ public final class ReadOnlyQuery implements AutoCloseable {
         send(server, 'B', "\0".repeat(8));
         send(server, 'D', "P\0");
         send(server, 'E', "\0".repeat(5));
+        // The statistics of statements count a query only when its portal is closed.
+        send(server, 'C', "P\0");
         send(server, 'S', "");
         server.flush();
         this.rows = new QueryRows(answerOf(server), this::endSession);

@@ -737,6 +737,9 @@ class ConsolePagesIT {
                 + ".find(row => row.textContent.includes('INSERT INTO public.pet')).querySelector('button').click()");
         browser.see("dialog .plan", "pet");
         assertEquals(List.of(), browser.complaints());
+        // An open page would ask for the deleted database, and the next test would get that complaint.
+        tabs.open("");
+        browser.see("h1", "demo / app");
         dev.api().delete("/v2/tenants/demo/dbs/shadowed?force=true&purge=true");
     }
 

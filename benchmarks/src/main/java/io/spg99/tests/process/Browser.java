@@ -27,6 +27,12 @@ public final class Browser implements AutoCloseable {
      */
     public static final String HOST_NETWORK = "host-network";
 
+    /** WebDriver's characters for keys that type nothing. */
+    public static final String TAB = "\uE004";
+
+    public static final String ENTER = "\uE007";
+    public static final String ESCAPE = "\uE00C";
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Only a hang reaches it, also on a slow and busy machine. */
@@ -189,6 +195,19 @@ public final class Browser implements AutoCloseable {
         String element = session + "/element/" + await(css, "");
         call("POST", element + "/clear", Map.of());
         call("POST", element + "/value", Map.of("text", text));
+    }
+
+    /** Presses one key after the other, wherever the focus is. */
+    public void press(String keys) {
+        List<Map<String, String>> actions = new ArrayList<>();
+        keys.codePoints().mapToObj(Character::toString).forEach(key -> {
+            actions.add(Map.of("type", "keyDown", "value", key));
+            actions.add(Map.of("type", "keyUp", "value", key));
+        });
+        call(
+                "POST",
+                session + "/actions",
+                Map.of("actions", List.of(Map.of("type", "key", "id", "keyboard", "actions", actions))));
     }
 
     /** What the browser complained about since the last time: scripts that failed, and what the content policy forbade. */

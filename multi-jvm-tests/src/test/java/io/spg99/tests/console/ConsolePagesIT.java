@@ -25,12 +25,9 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,7 +46,6 @@ class ConsolePagesIT {
     /** What keeps somebody from using a page. */
     private static final String LOOK =
             "return axe.run(document, {resultTypes: ['violations']}).then(found => found.violations"
-                    + ".filter(one => ['serious', 'critical'].includes(one.impact))"
                     + ".map(one => one.id + ': ' + one.nodes.map(node => node.html).join(' | ')))";
 
     /** Runs if it is ever taken for markup, and breaks a statement or a CSV file if it is not quoted. */
@@ -87,7 +83,7 @@ class ConsolePagesIT {
         browser.complaints();
     }
 
-    /** The page as it is now has no serious problem, and has run no user's text. */
+    /** The page as it is now has no finding of axe-core, and has run no user's text. */
     private void check() {
         assertEquals("[]", browser.run(LOOK).toString());
         String title = browser.run("return document.title").asText();
@@ -105,36 +101,9 @@ class ConsolePagesIT {
         }
     }
 
-    private Set<String> links(String css) {
-        Set<String> links = new LinkedHashSet<>();
-        browser.run("return [...document.querySelectorAll(arguments[0])].map(a => a.hash)", css)
-                .forEach(hash -> links.add(hash.asText()));
-        return links;
-    }
-
     private void page(String hash) {
         browser.run("location.hash = arguments[0]", hash);
         Awaitility.await(hash).atMost(Limits.HANG).until(() -> !browser.shows("main .loading", ""));
-    }
-
-    @Test
-    void nothingSeriousKeepsAnybodyFromUsingAnyPage() {
-        Set<String> pages = links("nav a[href^='#']");
-        assertTrue(pages.size() >= 4, pages::toString);
-        page("#/databases/demo/app");
-        browser.see(".tabs a", "Tables");
-        pages.addAll(links(".tabs a"));
-        pages.add("#/databases/demo/app");
-        List<String> found = new ArrayList<>();
-        for (String scheme : List.of("light", "dark")) {
-            browser.prefer(scheme);
-            for (String page : pages) {
-                page(page);
-                browser.run(LOOK).forEach(problem -> found.add(scheme + " " + page + " " + problem.asText()));
-            }
-        }
-        assertEquals(List.of(), found, () -> String.join("\n", found));
-        assertEquals(List.of(), browser.complaints());
     }
 
     @Test

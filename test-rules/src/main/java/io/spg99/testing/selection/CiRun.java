@@ -12,8 +12,8 @@ final class CiRun {
     /** A large change reaches nearly all modules, whose slow unit tests take a quarter of an hour on a slow machine. */
     static final int SLOW_UNIT_CLASSES = 20;
 
-    /** These classes test what nearly every database does, although no guarantee names them. */
-    static final Set<String> MAIN_FEATURES = Set.of("HandoffIT", "SleepIT");
+    /** These classes test what nearly every user relies on, although no guarantee names them. */
+    static final Set<String> MAIN_FEATURES = Set.of("EveryConsolePageIT", "HandoffIT", "SleepIT");
 
     private final Project project;
     private final Change change;

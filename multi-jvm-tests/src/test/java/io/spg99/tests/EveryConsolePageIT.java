@@ -1,0 +1,311 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.Browser;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Each page of the Console has its address and its title, and works with a keyboard, on a phone and in both themes. */
+@Slow
+@ExtendWith(SharedDev.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
+class EveryConsolePageIT {
+
+    private static final String SHOP = "#/databases/demo/console_shop";
+
+    /** @param content a selector that matches once the page has its data */
+    private record Page(String address, String title, String content) {
+        static Page ofShop(String part, String title, String content) {
+            return new Page(SHOP + part, title + " · demo / console_shop", content);
+        }
+    }
+
+    /** Users have bookmarked these addresses, so each of them must keep opening its page. */
+    private static final List<Page> PAGES = List.of(
+            new Page("#/databases?search=console_shop", "Databases", ".databases .nested"),
+            new Page("#/deleted", "Recently deleted", ".list, .empty"),
+            new Page("#/databases?search=console_shop&sort=-cpu_used", "Databases", "th[aria-sort=descending]"),
+            new Page("#/tenants", "Tenants", ".list"),
+            new Page("#/keys", "API keys", ".list"),
+            new Page("#/usage", "Usage", ".figures"),
+            new Page("#/cluster", "Cluster", ".machine"),
+            new Page("#/page_reads", "Page reads", ".storage"),
+            new Page("#/activity", "Activity", ".happenings"),
+            new Page("#/audit", "Audit log", ".audit"),
+            Page.ofShop("", "Overview", ".connect"),
+            Page.ofShop("/tables?table=item", "Tables", ".grid td"),
+            Page.ofShop("/sql", "SQL", ".CodeMirror"),
+            Page.ofShop("/branches", "Branches", ".branches .nested"),
+            Page.ofShop("/history", "History", ".chooser"),
+            Page.ofShop("/queries", "Queries", ".running"),
+            Page.ofShop("/clients", "Clients", ".awake"),
+            Page.ofShop("/logs", "Logs", ".lines"),
+            Page.ofShop("/jobs", "Jobs", ".jobs"),
+            Page.ofShop("/roles", "Roles", ".list"),
+            Page.ofShop("/settings", "Settings", ".group-deletion"),
+            Page.ofShop("/replication", "Replication", ".standby"),
+            Page.ofShop("/extensions", "Extensions", ".list"),
+            Page.ofShop("/metrics", "Metrics", ".plot canvas"),
+            new Page(SHOP + "_trial", "Overview · demo / console_shop_trial", ".origin"));
+
+    private final DevProcess dev;
+    private final ScratchDatabases databases;
+    private final List<String> faults = new ArrayList<>();
+    private Browser browser;
+
+    EveryConsolePageIT(DevProcess dev) {
+        this.dev = dev;
+        this.databases = new ScratchDatabases(dev);
+    }
+
+    @BeforeAll
+    void start() throws IOException, SQLException {
+        assumeTrue(Browser.isInstalled(), "needs chromium and chromedriver (Debian: chromium, chromium-driver)");
+        databases.create("console_shop", """
+                CREATE TABLE item (id int PRIMARY KEY, parent int REFERENCES item, name text, details jsonb);
+                INSERT INTO item VALUES (1, NULL, repeat('long', 50), '{"colour": "red"}'), (2, 1, 'lamp', NULL);
+                CREATE EXTENSION pg_cron; CREATE USER console_reader;
+                DO $$ BEGIN RAISE WARNING 'a line for the log'; END $$;
+                SELECT cron.schedule('nightly', '0 3 29 2 *', 'ANALYZE')""");
+        databases.branch("console_shop", "console_shop_trial");
+        browser = Browser.start();
+    }
+
+    @BeforeEach
+    void logIn() throws IOException {
+        faults.clear();
+        resize(1280);
+        browser.open("about:blank");
+        browser.open(dev.get("api_url")
+                + dev.api()
+                        .post("/v2/keys/current/login-link", "")
+                        .body()
+                        .path("path")
+                        .asText());
+        browser.see("h1", "Databases");
+        for (String name : List.of("/axe.min.js", "/console/page-checks.js")) {
+            try (InputStream script = Objects.requireNonNull(getClass().getResourceAsStream(name))) {
+                browser.run(new String(script.readAllBytes(), StandardCharsets.UTF_8));
+            }
+        }
+    }
+
+    @AfterEach
+    void noPageHasAFault() {
+        faults.addAll(browser.complaints());
+        assertEquals("", String.join("\n", faults));
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        if (browser != null) {
+            browser.close();
+        }
+        databases.close();
+    }
+
+    private void resize(int width) {
+        browser.command(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", width, "height", 768, "deviceScaleFactor", 1, "mobile", false));
+    }
+
+    private void open(String address) {
+        browser.run("location.hash = arguments[0]", address);
+    }
+
+    private void note(String where, String check) {
+        browser.run("return pageChecks." + check).forEach(fault -> faults.add(where + ": " + fault.asText()));
+    }
+
+    private void checkKeyboard(String where) {
+        browser.run("pageChecks.expectAllControls()");
+        // The focus also stops at areas that scroll, and outside the page. So the first round may not be enough.
+        for (int round = 0, left;
+                round < 4
+                        && (left = browser.run("return pageChecks.controlsLeft()")
+                                        .asInt())
+                                > 0;
+                round++) {
+            browser.press(Browser.TAB.repeat(left + 2 + 10 * round * round));
+        }
+        note(where, "keyboardFaults()");
+    }
+
+    /** Only the colours differ between the themes, so the other rules run once for each width. */
+    private void checkLooks(String where) {
+        browser.prefer("light");
+        note(where + ", light", "axe([])");
+        note(where, "overflow()");
+        browser.prefer("dark");
+        note(where + ", dark", "axe(['color-contrast', 'link-in-text-block'])");
+        resize(390);
+        note(where + ", dark on a phone", "axe([])");
+        note(where + ", on a phone", "overflow()");
+        resize(1280);
+    }
+
+    private void checkWidthsInRussian(String where) {
+        switchLanguageTo("ru");
+        for (int width : List.of(390, 800, 1280)) {
+            resize(width);
+            note(where + ", in Russian at " + width, "overflow()");
+        }
+        switchLanguageTo("en");
+    }
+
+    private void switchLanguageTo(String language) {
+        browser.run("document.querySelector('nav button[lang]').click()");
+        browser.see("html[lang=" + language + "]", "");
+    }
+
+    @Test
+    void everyPageOpensAtItsAddressAndWorksForEverybody() {
+        Set<String> linked = new TreeSet<>();
+        for (Page page : PAGES) {
+            open(page.address());
+            Awaitility.await(page.address())
+                    .untilAsserted(() -> assertEquals(
+                            page.title() + " · SPG99",
+                            browser.run("return document.title").asText()));
+            browser.see("main :is(" + page.content() + ")", "");
+            checkKeyboard(page.address());
+            checkLooks(page.address());
+            checkWidthsInRussian(page.address());
+            browser.run("return [...document.querySelectorAll('nav a, .tabs a, .subtabs a')].map(link => link.hash)")
+                    .forEach(hash -> linked.add(hash.asText().replace("_trial", "")));
+        }
+        PAGES.forEach(page -> linked.remove(page.address().split("\\?", 2)[0]));
+        assertEquals(Set.of(), linked, "add these pages to PAGES");
+    }
+
+    @Test
+    void theCommonDialogsAndTheLoginWorkForEverybody() {
+        checkDialog("Create database");
+        checkDialog("Search");
+        open(SHOP);
+        checkDialog("Create branch");
+        checkDialog("Switch branch");
+
+        browser.click("button", "Log out");
+        browser.see("input[name=key]", "");
+        assertEquals("Log in · SPG99", browser.run("return document.title").asText());
+        checkKeyboard("the login");
+        checkLooks("the login");
+    }
+
+    private void checkDialog(String button) {
+        browser.click("button", button);
+        browser.see("dialog :is(input, a)", "");
+        checkKeyboard(button);
+        checkLooks(button);
+        // The window itself may have the focus after the last Tab.
+        browser.run("document.querySelector('dialog :is(input, a)').focus()");
+        browser.press(Browser.ESCAPE);
+        browser.see("body:not(:has(dialog)) button:focus", button);
+    }
+
+    private void tabTo(String css, String words) {
+        browser.see(css, words);
+        for (int presses = 0; !browser.shows(css + ":focus", words); presses++) {
+            assertTrue(presses < 100, "Tab does not reach " + css + " " + words);
+            browser.press(Browser.TAB);
+        }
+    }
+
+    @Test
+    void givenOnlyAKeyboard_whenTheStandbyIsTurnedOnAndTheBranchIsSwitched_thenTheOverviewShowsBoth() {
+        open("#/databases?search=console_shop_trial");
+        browser.see(".databases tbody tr:only-child", "");
+        tabTo("td a", "console_shop_trial");
+        browser.press(Browser.ENTER);
+        browser.see("main:focus .origin", "");
+        tabTo(".tabs a", "Settings");
+        browser.press(Browser.ENTER);
+        tabTo(".subtabs a", "Replication");
+        browser.press(Browser.ENTER);
+        tabTo(".title button", "Switch branch");
+        browser.press(Browser.ENTER);
+        tabTo("dialog li[aria-level='1'] a", "console_shop");
+        browser.press(Browser.ENTER);
+        browser.see("main:not(:has(.origin)) .standby", "costs as much as the writer");
+        tabTo("input[name=standby]", "");
+        browser.press(" ");
+        browser.see(".settings footer", "Standby: off → on");
+        checkLooks("the changes of a form");
+        tabTo(".settings footer button", "Save");
+        browser.press(Browser.ENTER);
+        browser.see(".standby", "The standby is ready to take over.");
+        tabTo(".tabs a", "Overview");
+        browser.press(Browser.ENTER);
+        browser.see(".parts a[href$=replication]", "Standby ready to take over");
+        browser.see(".parts a", "Branches 1");
+        dev.api().call("PATCH", databases.path("console_shop"), "{\"standby\": false}");
+    }
+
+    @Test
+    void givenAJobThatHasFailed_whenTheDatabaseSleeps_thenTheFirstScreenShowsItAndWakesNothing() throws SQLException {
+        databases.add("console_job", "{}");
+        open("#/databases/demo/console_job");
+        browser.see(".now", "No known problems");
+        databases.execute(
+                "console_job", "CREATE EXTENSION pg_cron; SELECT cron.schedule('wrong', '1 seconds', 'SELECT 1 / 0')");
+        browser.see(".now .problems", "22012");
+        databases.execute("console_job", "SELECT cron.unschedule('wrong')");
+        dev.api().stop("demo", "console_job");
+
+        open("#/keys");
+        browser.see("h1", "API keys");
+        open("#/databases/demo/console_job");
+        browser.see(".parts a", "Jobs a run has failed");
+        assertFalse(browser.shows(".now", "No known problems"));
+        for (String css : List.of(".now", ".connect pre", ".happenings li")) {
+            browser.see(css, "");
+            assertTrue(
+                    browser.run(
+                                    "return document.querySelector(arguments[0]).getBoundingClientRect().bottom < innerHeight",
+                                    css)
+                            .asBoolean(),
+                    css);
+        }
+        checkLooks("a failed job");
+        assertEquals(
+                "stopped",
+                dev.api().database("demo", "console_job").path("state").asText());
+    }
+
+    @Test
+    void givenAChangedBranch_whenItIsComparedInItsTab_thenTheDiffHasTheChange() throws SQLException {
+        databases.execute("console_shop_trial", "ALTER TABLE item ADD price numeric");
+        open(SHOP + "_trial/branches");
+        browser.see(".comparison input[value=console_shop]", "");
+        browser.click(".comparison button", "Compare");
+        browser.see(".comparison .added", "price numeric");
+        checkLooks("a diff");
+    }
+}

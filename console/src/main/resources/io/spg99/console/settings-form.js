@@ -57,7 +57,15 @@ export class SettingsForm {
     update();
   }
 
+  /** The buttons disappear with the changes, so the focus returns to a field that had one. */
+  returnFocus() {
+    if (document.activeElement?.closest('.settings > footer')) {
+      document.getElementById(`setting-${[...this.changes.keys()].at(-1)}`)?.focus({ preventScroll: true });
+    }
+  }
+
   discard() {
+    this.returnFocus();
     this.changes.clear();
     this.refusal = '';
     update();
@@ -106,6 +114,7 @@ export class SettingsForm {
   async send(settings, sent) {
     try {
       const { value, tag } = await patch(pathOf(this.host), settings, this.tag);
+      this.returnFocus();
       // The user may have typed more while the request was running.
       this.changes = new Map([...this.changes].filter(([name, typed]) => typed !== sent.get(name)));
       this.tag = tag;

@@ -172,10 +172,11 @@ class EveryConsolePageIT {
 
     private void checkWidthsInRussian(String where) {
         switchLanguageTo("ru");
-        for (int width : List.of(390, 800, 1280)) {
+        for (int width : List.of(390, 721, 800, 1081)) {
             resize(width);
             note(where + ", in Russian at " + width, "overflow()");
         }
+        resize(1280);
         switchLanguageTo("en");
     }
 
@@ -260,6 +261,7 @@ class EveryConsolePageIT {
         checkLooks("the changes of a form");
         tabTo(".settings footer button", "Save");
         browser.press(Browser.ENTER);
+        browser.see(".settings:not(:has(footer)) [name=standby]:focus", "");
         browser.see(".standby", "The standby is ready to take over.");
         tabTo(".tabs a", "Overview");
         browser.press(Browser.ENTER);

@@ -166,8 +166,14 @@ function icon(path) {
   return html`<svg viewBox="0 0 24 24" aria-hidden="true"><path d=${path} /></svg>`;
 }
 
+/** The pages that the menu does not list belong to Databases. */
+function menuEntry() {
+  const [first] = address()[0].split('/');
+  return (MENU.find(({ name }) => name === first) ?? MENU[0]).name;
+}
+
 function menuView() {
-  const here = address()[0].split('/')[0] || MENU[0].name;
+  const here = menuEntry();
   return html`<nav aria-label="SPG99">
     <a class="brand" href="#/databases"><img src="/console/icon.svg" alt="" width="26" height="26" />SPG99</a>
     <div class="pages">
@@ -231,8 +237,7 @@ function toContent(event) {
 let title = '';
 
 function showTitle() {
-  const [first] = address()[0].split('/');
-  const listed = first === 'deleted' ? 'recently_deleted' : (MENU.find(({ name }) => name === first) ?? MENU[0]).name;
+  const listed = address()[0] === 'deleted' ? 'recently_deleted' : menuEntry();
   const name = page?.title?.() ?? t(session === 'out' ? 'login' : listed);
   if (name !== title) {
     title = name;

@@ -284,7 +284,7 @@ export class DatabasesPage {
       </td>
       ${this.showsLoad()
         ? [cpu_used === undefined ? '–' : count(cpu_used), ...[database.wal_bytes_per_second, database.memory_bytes, database.local_disk_bytes].map(size)].map(
-            (figure) => html`<td class="wide">${figure}</td>`,
+            (figure, i) => html`<td class=${figure === '–' ? 'wide' : 'load'} data-name=${t(LOAD[i].name)}>${figure}</td>`,
           )
         : html`<td class="wide">${count(database.active_connections)}</td>
             <td class="wide">${size(database.storage_bytes)}</td>

@@ -72,3 +72,13 @@ export function milliseconds(value) {
     maximumSignificantDigits: 3,
   }).format(long ? value / 1000 : value);
 }
+
+/** @type {Record<string, string>} */
+const DURATION_UNITS = { d: 'day', h: 'hour', m: 'minute', s: 'second' };
+
+/** @param {string} setting like `7d` or `1h30m` @returns {string} like "7 days"; empty if it has no unit */
+export function duration(setting) {
+  return [...setting.matchAll(/(\d+)([dhms])/g)]
+    .map(([, amount, unit]) => Number(amount).toLocaleString(language, { style: 'unit', unit: DURATION_UNITS[unit], unitDisplay: 'long' }))
+    .join(' ');
+}

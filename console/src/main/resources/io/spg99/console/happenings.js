@@ -10,7 +10,7 @@ import { hasText, t } from './words.js';
 /** @typedef {import('./types.js').Happening} Happening */
 
 /** The texts for values of settings. @type {Record<string, string>} */
-const VALUES = { true: 'on', false: 'off' };
+const VALUES = { true: 'on', false: 'off', none: 'value_none', any: 'value_any' };
 
 /** What an operation is called if it copies another database. @type {Record<string, string>} */
 const FROM_ANOTHER = { createDatabase: 'createBranch', restoreDatabase: 'resetDatabase' };

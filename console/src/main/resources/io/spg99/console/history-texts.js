@@ -1,10 +1,10 @@
 // Describes moments, commits and restores in the user's language.
 
 import { html, nothing } from 'lit-html';
-import { count, moment as localMoment } from './format.js';
+import { count, duration, moment as localMoment } from './format.js';
 import { DAY, HOUR, localText } from './local-time.js';
 import { isLsn, momentAt, NOW, utcText } from './moments.js';
-import { hasText, language, t } from './words.js';
+import { hasText, t } from './words.js';
 import './words-history.js';
 
 /** @typedef {import('./moments.js').Moment} Moment */
@@ -42,12 +42,7 @@ export function broughtBackView(back) {
 
 /** @param {string} retention like `7d` or `1h30m` @returns {string} like "7 days" */
 export function retentionText(retention) {
-  /** @type {Record<string, string>} */
-  const units = { d: 'day', h: 'hour', m: 'minute', s: 'second' };
-  const parts = [...retention.matchAll(/(\d+)([dhms])/g)].map(([, amount, unit]) =>
-    Number(amount).toLocaleString(language, { style: 'unit', unit: units[unit], unitDisplay: 'long' }),
-  );
-  return parts.join(' ') || t('off');
+  return duration(retention) || t('off');
 }
 
 /** @param {number} span in milliseconds @returns {string} like "2 days 3 hours" */

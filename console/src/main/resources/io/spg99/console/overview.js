@@ -6,7 +6,7 @@ import { addressOf, get, serverTime } from './api.js';
 import { ConnectCard } from './connect-card.js';
 import { isLost } from './contact.js';
 import { Feed } from './feed.js';
-import { ago, count, milliseconds, moment, size } from './format.js';
+import { ago, count, duration, milliseconds, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
 import * as live from './live.js';
 import { DAY } from './local-time.js';
@@ -90,7 +90,7 @@ export class OverviewPage {
   /** @param {Database} database */
   healthView(database) {
     const state = isLost() ? 'unknown' : shownState(database);
-    const hint = t(state === 'ready' && database.idle_timeout === 'never' ? 'h_ready_never' : `h_${state}`, { idle: database.idle_timeout });
+    const hint = t(state === 'ready' && database.idle_timeout === 'never' ? 'h_ready_never' : `h_${state}`, { idle: duration(database.idle_timeout) });
     const failure = this.jobFailure;
     // A deleted database may have had the same name.
     const job = failure?.database_id === database.id && serverTime() - Date.parse(failure.at) < DAY ? failure : undefined;

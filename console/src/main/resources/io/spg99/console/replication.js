@@ -73,7 +73,9 @@ export class ReplicationPage {
     }
   }
 
-  close() {}
+  close() {
+    this.form.close();
+  }
 
   async loadGroups() {
     this.groups = await loadGroups();

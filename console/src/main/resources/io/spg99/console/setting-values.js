@@ -37,7 +37,7 @@ function exactSize(bytes) {
  * because its number changes when autoscaling is turned on.
  *
  * @param {Record<string, any>} database
- * @param {Setting} setting
+ * @param {Pick<Setting, 'name' | 'form'>} setting
  * @returns {string | boolean}
  */
 export function fieldValue(database, { name, form }) {

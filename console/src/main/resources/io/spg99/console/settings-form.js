@@ -42,6 +42,12 @@ export class SettingsForm {
     update();
   }
 
+  close() {
+    if (this.changes.size > 0 && !this.isSaving) {
+      say(t('left_unsaved'), true);
+    }
+  }
+
   /** @param {Database} database @param {Setting} setting @param {HTMLInputElement} field */
   onInput(database, setting, field) {
     if (this.changes.size === 0) {
@@ -169,13 +175,21 @@ export class SettingsForm {
 
   /** @param {Database} database @param {Setting} setting @param {string | boolean} value */
   text(database, { name, choices }, value) {
+    const defaults = defaultLimits(database, this.changes, PROFILES[PROFILES.length - 1]);
+    if (name === 'autoscale' && value && this.changes.get(name)) {
+      const [min, max] = ['min_profile', 'max_profile'].map((limit) => {
+        const chosen = this.changes.get(limit) ?? fieldValue(database, { name: limit, form: '' });
+        return chosen === DEFAULT ? defaults[limit] : chosen;
+      });
+      return t('autoscale_between', { min, max });
+    }
     if (typeof value === 'boolean') {
       return t(value ? 'on' : 'off');
     }
     if (choices.length === 0) {
       return value || t('empty_setting');
     }
-    const limit = value === DEFAULT && defaultLimits(database, this.changes, PROFILES[PROFILES.length - 1])[name];
+    const limit = value === DEFAULT && defaults[name];
     return limit ? t('by_default', { value: profileText(limit) }) : profileText(t(value));
   }
 

@@ -23,7 +23,9 @@ export class SettingsPage {
     this.form.load();
   }
 
-  close() {}
+  close() {
+    this.form.close();
+  }
 
   view() {
     return this.form.view((database, groups) => {

@@ -145,6 +145,8 @@ function barsView({ from, to, times }, read, format) {
   const step = end - begin > HOURS_SHOWN_MS ? DAY_MS : HOUR_MS;
   const first = Math.floor(begin / step) * step;
   const number = Math.max(1, Math.ceil((end - first) / step));
+  // The few bars at the beginning of a month stay narrow.
+  const width = Math.min(8, number / 2);
   const largest = Math.max(...times.map(read), Number.MIN_VALUE);
   /** @param {number} at */
   const name = (at) => (step === DAY_MS ? new Date(at).toISOString().slice(0, 10) : localText(at));
@@ -153,7 +155,7 @@ function barsView({ from, to, times }, read, format) {
         ${times.map((one) => {
           const height = (100 * read(one)) / largest;
           const at = Date.parse(one.at);
-          return svg`<rect x=${((at - first) / step) * 10 + 1} width="8" y=${100 - height} height=${height}><title>${name(at)}: ${format(read(one))}</title></rect>`;
+          return svg`<rect x=${((at - first) / step) * 10 + 5 - width / 2} width=${width} y=${100 - height} height=${height}><title>${name(at)}: ${format(read(one))}</title></rect>`;
         })}
       </svg>
       <p class="hint"><span>${name(first)}</span><span>${t('u_largest', { value: format(largest) })}</span><span>${name(first + (number - 1) * step)}</span></p>

@@ -285,6 +285,8 @@ export default {
   profile_size: '{cpus} CPU, {memory}',
   on: 'on',
   off: 'off',
+  value_any: 'all',
+  value_none: 'none',
   reason: 'Reason',
   why_creating: 'The database is being created.',
   why_creating_stopped: 'The database was created.',

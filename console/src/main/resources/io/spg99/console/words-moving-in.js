@@ -15,7 +15,7 @@ const MOVING_IN_WORDS = {
     import_interrupted: 'The command that imported from {source} no longer reports, so the data may be incomplete.',
     import_closed: 'The database refuses connections until the import is finished.',
     import_cut_over: 'To finish, stop the applications that write to the source, and run this command. To give up, add --abort.',
-    import_retry: 'Run the import again, with the source in place of DSN. It replaces this database. To give up, delete the database.',
+    import_retry: 'Run the import again, with the source in place of DSN. It replaces this database. To give up, delete the database in Settings.',
     import_started: 'The import started {ago}. See the manual’s page {page}.',
     import_delete_leaves_slot:
       'Deleting it here leaves a replication slot at its source, which can fill the source’s disk with WAL. Run {command} instead, which removes the slot.',
@@ -37,7 +37,7 @@ const MOVING_IN_WORDS = {
     import_interrupted: 'Команда, которая выполняла импорт из {source}, больше не отвечает, поэтому данные могут быть неполными.',
     import_closed: 'До завершения импорта база не принимает соединений.',
     import_cut_over: 'Чтобы завершить импорт, остановите приложения, которые пишут в источник, и выполните эту команду. Для отказа добавьте --abort.',
-    import_retry: 'Запустите импорт снова, указав источник вместо DSN. Он заменит эту базу. Чтобы отказаться от импорта, удалите базу.',
+    import_retry: 'Запустите импорт снова, указав источник вместо DSN. Он заменит эту базу. Чтобы отказаться от импорта, удалите базу в настройках.',
     import_started: 'Импорт начат {ago}. Подробности в руководстве: {page}.',
     import_delete_leaves_slot:
       'Если удалить её здесь, в источнике останется слот репликации, и WAL может заполнить его диск. Вместо этого выполните {command}: эта команда удалит и слот.',

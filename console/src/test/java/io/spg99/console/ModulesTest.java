@@ -28,6 +28,7 @@ class ModulesTest {
                 "kept.test.js",
                 "misfits.test.js",
                 "operations.test.js",
+                "settings.test.js",
                 "values.test.js"
             })
     void passesInNode(String test, @TempDir Path directory) throws Exception {

@@ -241,6 +241,7 @@ class ConsoleIT {
         browser.click("input[name=autoscale]", "");
         browser.see("select[name=min_profile]:has([value=default]:checked)", "Default: L2");
         browser.see("select[name=max_profile]:has([value=default]:checked)", "Default: L5");
+        browser.see(".settings footer", "Autoscaling: off → on, from L2 to L5");
         save();
         JsonNode scaling = api.database("turning", "grow");
         assertEquals(

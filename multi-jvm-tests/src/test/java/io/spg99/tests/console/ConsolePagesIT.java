@@ -842,6 +842,7 @@ class ConsolePagesIT {
             browser.see(".settings footer .problem", "Запрос неверен");
             browser.see(".settings footer .problem", "idle_timeout");
             browser.click(".tabs a", "Обзор");
+            browser.see(".message", "настройки не изменились");
             browser.see(".happenings .change", "База создана.");
         } finally {
             browser.click("button", "English");

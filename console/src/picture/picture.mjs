@@ -12,7 +12,7 @@ import { addSampleData } from './sample-data.mjs';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-const SCREEN = { width: 1200, height: 640, deviceScaleFactor: 1.5, mobile: false };
+const SCREEN = { width: 1340, height: 650, deviceScaleFactor: 1.5, mobile: false };
 
 /** Only a hang reaches it. */
 const LIMIT_MS = 120_000;

@@ -30,7 +30,10 @@ document.addEventListener('keyup', () => {
   const element = document.activeElement;
   const { outlineStyle, boxShadow } = getComputedStyle(element);
   const hasCaret = element.matches('textarea, input[type=search]');
-  reached.set(element, hasCaret || outlineStyle !== 'none' || boxShadow !== 'none');
+  // After the last control, the window loses the focus for a moment, and no element has its style.
+  if (element.matches(':focus')) {
+    reached.set(element, hasCaret || outlineStyle !== 'none' || boxShadow !== 'none');
+  }
 });
 
 /** Resolves when the page has drawn its latest change. */

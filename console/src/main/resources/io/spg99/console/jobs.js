@@ -43,7 +43,12 @@ function statusView({ status }) {
 /** @param {Run} run */
 function runRow(run) {
   const { started_at: start, ended_at: end } = run;
-  return [moment(start), statusView(run), start && end ? milliseconds(Date.parse(end) - Date.parse(start)) : '', html`<code lang="en">${run.message}</code>`];
+  return [
+    moment(start),
+    statusView(run),
+    start && end ? milliseconds(Date.parse(end) - Date.parse(start)) : '',
+    html`<code lang="en" tabindex="0">${run.message}</code>`,
+  ];
 }
 
 /** @param {Job} job */
@@ -118,10 +123,10 @@ export class JobsPage {
     return [
       html`${nameOf(job)}<small>${job.role}</small>`,
       html`<code class="schedule">${job.schedule}</code>`,
-      html`<code>${job.command}</code>`,
+      html`<code tabindex="0">${job.command}</code>`,
       job.active ? timeView(job.next_at) : html`<span class="tag">${t('job_inactive')}</span>`,
       run
-        ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en">${run.message}</code>` : nothing}`
+        ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en" tabindex="0">${run.message}</code>` : nothing}`
         : t('not_yet'),
       this.actionsView(job),
     ];

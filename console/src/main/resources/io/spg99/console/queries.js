@@ -156,7 +156,7 @@ export class QueriesPage {
           running,
           ({ id }) => id,
           (query) => html`<li>
-            <code>${query.query}</code>
+            <code tabindex="0">${query.query}</code>
             <small>
               <time datetime=${query.started_at} title=${moment(query.started_at)}>${ago(query.started_at)}</time>
               <span>${t('process', query)}</span> <span>${query.user}</span> <span class=${query.platform ? 'tag' : ''}>${query.application}</span> <span class="tag">${query.state}</span>

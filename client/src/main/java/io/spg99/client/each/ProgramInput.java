@@ -96,8 +96,11 @@ public final class ProgramInput implements AutoCloseable {
             firstAsked = Optional.of(System.nanoTime());
             Thread.ofPlatform().daemon().start(this::copy);
         }
-        needsMore = true;
-        notifyAll();
+        // Otherwise the waiting runs would wake each other without a pause.
+        if (!needsMore) {
+            needsMore = true;
+            notifyAll();
+        }
         TimeUnit.MILLISECONDS.timedWait(this, POLL_MILLIS);
         givenUp |= size == 0 && !ended && System.nanoTime() - firstAsked.orElseThrow() > patience.toNanos();
         return 0;

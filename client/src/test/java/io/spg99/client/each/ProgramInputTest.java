@@ -74,6 +74,22 @@ class ProgramInputTest {
         }
     }
 
+    /** The limit is a lower one, so a slow machine cannot fail it. */
+    @Test
+    void runsThatWaitForDataDoNotWakeEachOther() throws InterruptedException {
+        AtomicLong rounds = new AtomicLong();
+        long began = System.nanoTime();
+        try (ProgramInput input = new ProgramInput(pipe, directory, HANG)) {
+            Runnable feed = () -> input.feed(OutputStream.nullOutputStream(), () -> rounds.incrementAndGet() <= 20);
+            Thread other = Thread.ofPlatform().start(feed);
+            feed.run();
+            other.join();
+        }
+        // One of the two has at least 10 rounds, and waits 100 ms in each.
+        Duration waited = Duration.ofNanos(System.nanoTime() - began);
+        assertTrue(waited.toMillis() >= 700, waited::toString);
+    }
+
     @Test
     void anOpenInputWithoutDataEnds_andDataAfterThatIsAFailure() throws IOException {
         try (ProgramInput input = new ProgramInput(pipe, directory, Duration.ZERO)) {

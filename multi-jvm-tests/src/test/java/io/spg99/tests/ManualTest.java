@@ -103,6 +103,15 @@ class ManualTest {
         assertEquals(List.of(), broken);
     }
 
+    /** A reader's shell goes on after a command that has failed. */
+    @Test
+    void noExampleDeletesADatabaseAfterAFailedExport() throws IOException {
+        Pattern unguarded = Pattern.compile("spg99 db export (\\S+)[^&\n]*\n.*spg99 db delete \\1\\b");
+        for (Path page : pages()) {
+            assertEquals(List.of(), found(unguarded, page), page::toString);
+        }
+    }
+
     @Test
     void everyTestThatIsNamedExists() throws IOException {
         Set<String> tests;

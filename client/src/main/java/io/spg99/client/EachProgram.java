@@ -11,8 +11,10 @@ import io.spg99.settings.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -23,6 +25,9 @@ import java.util.function.Supplier;
 final class EachProgram implements EachTask {
 
     private static final String TIMELINE = "timeline_id";
+
+    /** A result lacks this field if the run's login cannot be told from those of customers. */
+    private static final String LOGGED_IN = "logged_in";
 
     private static final Duration LOGIN_POLL = Duration.ofSeconds(1);
 
@@ -37,7 +42,13 @@ final class EachProgram implements EachTask {
 
     private final AtomicBoolean saidUnchecked = new AtomicBoolean();
 
-    private volatile boolean trusted;
+    /** A script may connect only in a rehearsal, so the logins of rehearsals say nothing about the runs. */
+    private final EachConnections ofRuns = new EachConnections();
+
+    /** It also has the logins of the runs. */
+    private final EachConnections ofRehearsals = new EachConnections();
+
+    private final boolean mustConnect;
 
     EachProgram(
             Call call,
@@ -54,7 +65,7 @@ final class EachProgram implements EachTask {
         this.input = input;
         this.templates = new EachTemplates(call, access);
         this.isTemplate = isTemplate;
-        this.trusted = call.has("--allow-unconnected");
+        this.mustConnect = !call.has("--allow-unconnected");
     }
 
     @Override
@@ -80,13 +91,27 @@ final class EachProgram implements EachTask {
     }
 
     @Override
-    public boolean isTrusted() {
-        return trusted;
+    public boolean mayStartBeside(Set<Selected> running, boolean rehearses) {
+        return !mustConnect || connections(rehearses).mayStartBeside(running);
+    }
+
+    private EachConnections connections(boolean rehearses) {
+        return rehearses ? ofRehearsals : ofRuns;
+    }
+
+    private void noteLogin(Selected database, boolean rehearses, boolean isCertain) {
+        ofRehearsals.add(database, isCertain);
+        if (!rehearses) {
+            ofRuns.add(database, isCertain);
+        }
     }
 
     /** A restore may have gone to a moment before or after the run. An upgrade and a move also change the timeline. */
     @Override
     public EachResult reconcile(EachResult recorded) {
+        if (recorded.details().isTrue(LOGGED_IN)) {
+            noteLogin(recorded.database(), false, true);
+        }
         String timeline = recorded.details().text(TIMELINE);
         boolean isSame =
                 timeline.isEmpty() || timeline.equals(recorded.database().timelineId());
@@ -102,7 +127,7 @@ final class EachProgram implements EachTask {
             EachResult begun = EachResult.of(database, Status.UNKNOWN)
                     .with("log", launch.log().toString());
             EachSessions before = access.patiently(() -> access.sessions(branch));
-            EachResult result = watch(launch, branch, made, before, begun, () -> ifWoken(branch, made));
+            EachResult result = watch(launch, branch, made, before, begun, true);
             if (call.isInterrupted()) {
                 return EachResult.of(database, Status.NOT_RUN);
             }
@@ -128,13 +153,13 @@ final class EachProgram implements EachTask {
                     .with("log", launch.log().toString());
             EachSessions before = access.patiently(() -> access.sessions(name));
             begins.accept(begun);
-            return watch(launch, name, fields, before, begun, this::unchecked);
+            return watch(launch, name, fields, before, begun, false);
         };
         return isTemplate.test(database) ? templates.shielding(name, run) : run.get();
     }
 
     private Seen unchecked() {
-        trusted = true;
+        ofRuns.cannotBeChecked();
         if (!saidUnchecked.getAndSet(true)) {
             progress.say(
                     "A Gateway is of an older release or does not answer, so nothing checks that the programs connect.");
@@ -142,43 +167,49 @@ final class EachProgram implements EachTask {
         return Seen.NOT_REPORTED;
     }
 
-    /** @param unreported is asked if the Gateways do not tell whether the program has logged in */
     private EachResult watch(
-            Launch launch,
-            DatabaseName name,
-            Json fields,
-            EachSessions before,
-            EachResult begun,
-            Supplier<Seen> unreported) {
+            Launch launch, DatabaseName name, Json fields, EachSessions before, EachResult begun, boolean rehearses) {
         Optional<String> cannotRun = input.failure();
         if (cannotRun.isPresent()) {
             return begun.ended(Status.FAILED, cannotRun.get());
         }
         long began = System.nanoTime();
-        UserProgram.Exit exit = launch.run().apply(lookingForLogin(name, before, launch.application()));
+        UserProgram.Exit exit =
+                launch.run().apply(lookingForLogin(begun.database(), name, before, launch.application(), rehearses));
         EachResult timed = begun.timedFrom(began);
-        Seen seen = sessionsAfterRun(name).since(before, launch.application());
-        seen = seen == Seen.NOT_REPORTED ? unreported.get() : seen;
+        EachSessions after = sessionsAfterRun(name);
+        Seen seen = after.since(before, launch.application());
+        if (seen == Seen.NOT_REPORTED) {
+            seen = rehearses ? ifWoken(name, fields) : unchecked();
+        }
+        // No customer logs in to the branch of a rehearsal.
+        boolean isCertain = seen.hasLoggedIn() && (rehearses || after.hasLoginOf(launch.application(), before));
         if (seen.hasLoggedIn()) {
-            trusted = true;
+            noteLogin(begun.database(), rehearses, isCertain);
+        }
+        if (isCertain || seen == Seen.NO_LOGIN) {
+            timed = timed.with(LOGGED_IN, isCertain);
         }
         return switch (exit.end()) {
             case INTERRUPTED -> timed.ended(Status.UNKNOWN, exit.error());
-            case SUCCEEDED -> afterSuccess(timed, exit, seen);
-            case FAILED, NOT_CONNECTED -> afterFailure(timed, exit, seen, name, fields);
+            case SUCCEEDED -> afterSuccess(timed, exit, seen, connections(rehearses));
+            case FAILED, NOT_CONNECTED -> afterFailure(timed, exit, seen, name, fields, connections(rehearses));
         };
     }
 
     /** The other runs need not wait for the end of a long first one. */
-    private Runnable lookingForLogin(DatabaseName name, EachSessions before, String application) {
+    private Runnable lookingForLogin(
+            Selected database, DatabaseName name, EachSessions before, String application, boolean rehearses) {
         AtomicLong lastLook = new AtomicLong(System.nanoTime());
         return () -> {
-            if (trusted || System.nanoTime() - lastLook.get() < LOGIN_POLL.toNanos()) {
+            if (mayStartBeside(Set.of(database), rehearses)
+                    || System.nanoTime() - lastLook.get() < LOGIN_POLL.toNanos()) {
                 return;
             }
             try {
-                if (access.sessions(name).since(before, application).hasLoggedIn()) {
-                    trusted = true;
+                EachSessions now = access.sessions(name);
+                if (now.since(before, application).hasLoggedIn()) {
+                    noteLogin(database, rehearses, rehearses || now.hasLoginOf(application, before));
                 }
             } catch (Failure e) {
                 // The end of the run asks again.
@@ -195,29 +226,38 @@ final class EachProgram implements EachTask {
         }
     }
 
-    private EachResult afterSuccess(EachResult result, UserProgram.Exit exit, Seen seen) {
+    private EachResult afterSuccess(EachResult result, UserProgram.Exit exit, Seen seen, EachConnections connections) {
         if (seen == Seen.LOST || seen == Seen.GATEWAY_GONE) {
             return result.ended(Status.UNKNOWN, loss(seen));
         }
-        if (seen == Seen.NO_LOGIN && !call.has("--allow-unconnected")) {
+        boolean skips = seen == Seen.NO_LOGIN && mustConnect;
+        if (skips && !connections.allowsSkipping()) {
             return result.ended(Status.FAILED, "the program has not connected to its database")
                     .with(NEVER_CONNECTED, true);
         }
-        if (seen != Seen.USED && input.wasGivenUp() && !call.has("--allow-unconnected")) {
+        if (seen != Seen.USED && input.wasGivenUp() && mustConnect && !skips) {
             return result.ended(
                     Status.FAILED,
                     "the program has run no statement, and standard input has had no data in time: write the input to a file first");
         }
         EachResult succeeded = result.ended(Status.SUCCEEDED, "");
-        return exit.error().isEmpty()
-                ? succeeded
-                : succeeded.with(
-                        "notes",
-                        Json.list(List.of(Json.of("The exit code was 0, but the output has: " + exit.error()))));
+        List<Json> notes = new ArrayList<>();
+        if (skips) {
+            notes.add(Json.of("The program has not logged in to this database."));
+        }
+        if (!exit.error().isEmpty()) {
+            notes.add(Json.of("The exit code was 0, but the output has: " + exit.error()));
+        }
+        return notes.isEmpty() ? succeeded : succeeded.with("notes", Json.list(notes));
     }
 
     private EachResult afterFailure(
-            EachResult result, UserProgram.Exit exit, Seen seen, DatabaseName name, Json fields) {
+            EachResult result,
+            UserProgram.Exit exit,
+            Seen seen,
+            DatabaseName name,
+            Json fields,
+            EachConnections connections) {
         if (seen == Seen.LOST || (seen == Seen.GATEWAY_GONE && exit.end() != UserProgram.End.NOT_CONNECTED)) {
             return result.ended(Status.UNKNOWN, loss(seen) + ": " + exit.error());
         }
@@ -231,12 +271,12 @@ final class EachProgram implements EachTask {
                             + logged.map(" (the database's log has: %s)"::formatted)
                                     .orElse(""));
         }
-        if (seen != Seen.NO_LOGIN || call.has("--allow-unconnected")) {
+        if (seen != Seen.NO_LOGIN || !mustConnect) {
             return result.ended(Status.FAILED, exit.error());
         }
         boolean admitsAll = fields.items("allowed_addresses").isEmpty();
         return result.ended(Status.FAILED, exit.error() + " (it has not logged in)")
-                .with(NO_LOGIN, admitsAll && !trusted);
+                .with(NO_LOGIN, admitsAll && connections.isEmpty());
     }
 
     private static String loss(Seen seen) {

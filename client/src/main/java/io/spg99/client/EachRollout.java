@@ -196,7 +196,11 @@ final class EachRollout {
         }
         EachStage stage = new EachStage(call, progress, "Rehearsing", databases.size(), Integer.MAX_VALUE);
         try (stage) {
-            stage.run(databases, parallel, task::isTrusted, database -> rehearse(database, branches));
+            stage.run(
+                    databases,
+                    parallel,
+                    running -> task.mayStartBeside(running, true),
+                    database -> rehearse(database, branches));
         } finally {
             stage.results().forEach(result -> rehearsals.put(result.database().id(), result));
             EachReport.printRehearsals(call, rehearsalsOf(databases));
@@ -269,7 +273,7 @@ final class EachRollout {
             stage.run(
                     databases,
                     canaries ? 1 : parallel,
-                    task::isTrusted,
+                    running -> task.mayStartBeside(running, false),
                     database -> access.ifExists(
                             database,
                             (name, fields) -> access.waking(

@@ -42,16 +42,11 @@ record EachSessions(Json recent) {
         if (before.recent.isNull()) {
             return Seen.NOT_REPORTED;
         }
-        List<Json> all = recent.items("items").stream()
-                .filter(login -> before.lacks(login, "login_at"))
-                .toList();
-        List<Json> named = all.stream()
-                .filter(login -> login.text("application_name").equals(application))
-                .toList();
+        List<Json> named = loginsOf(application, before);
         if (named.isEmpty() && !Set.copyOf(recent.items("gateways")).containsAll(before.recent.items("gateways"))) {
             return Seen.GATEWAY_GONE;
         }
-        List<Json> logins = named.isEmpty() ? all : named;
+        List<Json> logins = named.isEmpty() ? loginsSince(before) : named;
         if (logins.isEmpty()) {
             return before.recent.isTrue("complete") && recent.isTrue("complete") ? Seen.NO_LOGIN : Seen.NOT_REPORTED;
         }
@@ -59,6 +54,23 @@ record EachSessions(Json recent) {
             return Seen.LOST;
         }
         return logins.stream().anyMatch(login -> before.lacks(login, "used_at")) ? Seen.USED : Seen.ONLY_LOGIN;
+    }
+
+    /** Whether a new login has the run's name, and so cannot be that of a customer. */
+    boolean hasLoginOf(String application, EachSessions before) {
+        return !before.recent.isNull() && !loginsOf(application, before).isEmpty();
+    }
+
+    private List<Json> loginsOf(String application, EachSessions before) {
+        return loginsSince(before).stream()
+                .filter(login -> login.text("application_name").equals(application))
+                .toList();
+    }
+
+    private List<Json> loginsSince(EachSessions before) {
+        return recent.items("items").stream()
+                .filter(login -> before.lacks(login, "login_at"))
+                .toList();
     }
 
     /** Whether the login has a time in this field that this record does not have for it. */

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** Works on databases in their order, several at a time, and shows the progress. After a stop, running work finishes. */
@@ -30,7 +31,7 @@ final class EachStage implements AutoCloseable {
     /** A program that can log in nowhere may be failing in a database of its own settings. */
     private static final int MAX_WITHOUT_LOGIN = 3;
 
-    private static final long TRUST_POLL_MILLIS = 100;
+    private static final long START_POLL_MILLIS = 100;
 
     private final Call call;
     private final int total;
@@ -96,17 +97,21 @@ final class EachStage implements AutoCloseable {
 
     /** Returns when all work that it has begun has ended. A {@link Failure} of the work is its database's result. */
     void run(List<Selected> databases, int parallel, Function<Selected, EachResult> work) {
-        run(databases, parallel, () -> true, work);
+        run(databases, parallel, others -> true, work);
     }
 
-    /** @param isTrusted until it holds, only one database runs at a time */
-    void run(List<Selected> databases, int parallel, BooleanSupplier isTrusted, Function<Selected, EachResult> work) {
+    /** @param mayStartBeside gets the databases that are running, and decides whether another one may begin */
+    void run(
+            List<Selected> databases,
+            int parallel,
+            Predicate<Set<Selected>> mayStartBeside,
+            Function<Selected, EachResult> work) {
         Iterator<Selected> queue = databases.iterator();
         List<Background<Boolean>> workers = IntStream.range(0, Math.min(parallel, databases.size()))
                 .mapToObj(worker -> new Background<>("cannot run", () -> {
-                    for (Optional<Selected> next = take(queue, isTrusted);
+                    for (Optional<Selected> next = take(queue, mayStartBeside);
                             next.isPresent();
-                            next = take(queue, isTrusted)) {
+                            next = take(queue, mayStartBeside)) {
                         runOne(next.get(), work);
                     }
                     return true;
@@ -119,10 +124,10 @@ final class EachStage implements AutoCloseable {
         }
     }
 
-    private synchronized Optional<Selected> take(Iterator<Selected> queue, BooleanSupplier isTrusted) {
+    private synchronized Optional<Selected> take(Iterator<Selected> queue, Predicate<Set<Selected>> mayStartBeside) {
         try {
-            while (goesOn() && queue.hasNext() && !running.isEmpty() && !isTrusted.getAsBoolean()) {
-                wait(TRUST_POLL_MILLIS);
+            while (goesOn() && queue.hasNext() && !running.isEmpty() && !mayStartBeside.test(running.keySet())) {
+                wait(START_POLL_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

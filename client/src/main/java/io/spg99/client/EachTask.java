@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.client.EachSelection.Selected;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** The change that {@code spg99 each} makes to one database. It throws a {@link Failure} only before that has begun. */
@@ -18,10 +19,10 @@ interface EachTask {
     /** @param databases such as "50 databases on https://…" */
     String question(String databases);
 
-    /** Whether it is known that the task uses the database that it is given. Until then, each run is alone. */
-    boolean isTrusted();
+    /** Runs wait for each other until it is known that the task uses the database that it is given. */
+    boolean mayStartBeside(Set<Selected> running, boolean rehearses);
 
-    /** Corrects what the state file says about a database by what its listing shows, such as a restore. */
+    /** Takes note of what the state file says about a database, and corrects that by the listing, as after a restore. */
     EachResult reconcile(EachResult recorded);
 
     /** Tries the change on a branch. The name and the fields are those of the original. */

@@ -4,6 +4,7 @@ import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -40,7 +41,7 @@ final class EachUpgrade implements EachTask {
     }
 
     @Override
-    public boolean isTrusted() {
+    public boolean mayStartBeside(Set<Selected> running, boolean rehearses) {
         return true;
     }
 

@@ -53,7 +53,52 @@ class EachOutcomeTest extends EachFixture {
 
     @Test
     void aToolWhoseFixedDatabaseIsTheFirstOneIsNoticedAtTheSecond() {
-        expect(1, unconnected("shop/* --parallel 1", "echo a >>runs"), "Databases: 1 succeeded, 1 failed, 2 not run.");
+        expect(1, unconnected("shop/*", "echo a >>runs"), "Databases: 1 succeeded, 1 failed, 2 not run.");
+    }
+
+    @Test
+    void afterLoginsToTwoDatabasesAScriptMaySkipOne_whichTheSummaryAndTheJsonName() {
+        String script = "case $PGDATABASE in c*) ;; *) echo $PGDATABASE >>runs ;; esac";
+
+        expect(
+                0,
+                unconnected("shop/* --rehearse", script),
+                "Rehearsals: 4 succeeded.",
+                "Databases: 4 succeeded.\nshop/c:\n  The program has not logged in to this database.");
+        Json results =
+                Json.parse(expect(0, unconnected("shop/* -o json", script)).out());
+        assertEquals(
+                List.of("true", "true", "false", "true"),
+                results.items().stream().map(one -> one.text("logged_in")).toList());
+    }
+
+    @Test
+    void theLoginsOfAnEarlierCommandCount_butThoseOfRehearsalsDoNotExcuseTheFirstRun() throws IOException {
+        String script = "case $PGDATABASE in c*) [ -e mended ] ;; *) echo $PGDATABASE >>runs ;; esac";
+        expect(1, unconnected("shop/* --parallel 1 --state v.jsonl", script), "2 succeeded, 1 failed");
+        write("mended", "");
+        expect(0, unconnected("shop/* --rehearse --state v.jsonl", script), "4 succeeded (2 earlier)");
+
+        expect(
+                1,
+                unconnected("shop/* --rehearse", "[ -z $SPG99_REHEARSAL_OF ] || echo $PGDATABASE >>runs"),
+                "Rehearsals: 4 succeeded.",
+                "Databases: 1 failed, 3 not run.");
+    }
+
+    @Test
+    void loginsThatMayBeThoseOfCustomersExcuseNoRun() {
+        shop.environment.put("PGAPPNAME", "not the name of the logins");
+
+        expect(
+                1,
+                unconnected("shop/* --parallel 1", "case $PGDATABASE in a | b) echo $PGDATABASE >>runs ;; esac"),
+                "Databases: 2 succeeded, 1 failed, 1 not run.");
+    }
+
+    @Test
+    void theSecondRunDoesNotWaitForTheEndOfTheFirst() {
+        expect(0, shop.each("shop/*", "[ $DB != a ] || until grep -qx d runs; do sleep 0.05; done"), "4 succeeded");
     }
 
     @Test

@@ -240,6 +240,14 @@ final class EachProgram implements EachTask {
                     Status.FAILED,
                     "the program has run no statement, and standard input has had no data in time: write the input to a file first");
         }
+        // A customer can log in to a database that the script skips.
+        boolean mayBeCustomer = !result.details().isTrue(LOGGED_IN) && connections.allowsSkipping();
+        boolean lacksInput = program.needsInput() && input.isEmpty();
+        if (mustConnect && (lacksInput || (seen == Seen.ONLY_LOGIN && !mayBeCustomer))) {
+            return result.ended(
+                    Status.FAILED,
+                    "the program has run no statement" + (lacksInput ? ": give psql -c, -f or an input" : ""));
+        }
         EachResult succeeded = result.ended(Status.SUCCEEDED, "");
         List<Json> notes = new ArrayList<>();
         if (skips) {

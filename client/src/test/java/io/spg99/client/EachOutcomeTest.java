@@ -102,6 +102,25 @@ class EachOutcomeTest extends EachFixture {
     }
 
     @Test
+    void aLoginWithoutAStatementIsAFailure() {
+        String script = "echo $PGDATABASE >>idle";
+
+        expect(1, shop.each("shop/* --max-failures 9", script), "4 databases failed: the program has run no statement");
+        expect(0, shop.each("shop/* --allow-unconnected", script));
+    }
+
+    /** The Gateway would count the statements of a .psqlrc, and an older one reports nothing. */
+    @Test
+    void psqlWithoutAScriptFails_whateverTheGatewayHasSeen() throws IOException {
+        write("psql", "#!/bin/sh\necho $PGDATABASE >>runs; cat").toFile().setExecutable(true);
+
+        expect(1, shop.run("each", "-y", "shop/a", "--", "./psql", "-1"), "give psql -c, -f or an input");
+        expect(0, shop.run("each", "-y", "shop/a", "--", "./psql", "-X1f", "v.sql"));
+        expect(0, shop.run("each", "-y", "shop/a", "--", "./psql", "--command=SELECT"));
+        expect(0, FakePlatform.run(shop.environment, directory, "ALTER", "each", "-y", "shop/a", "--", "./psql"));
+    }
+
+    @Test
     void aFailedLoginIsReportedAsSuch_andThreeOfThemStopTheRehearsal() {
         Outcome one = unconnected("shop/* --rehearse", "[ $SPG99_REHEARSAL_OF != shop/a ] && echo $PGDATABASE >>runs");
         expect(1, one, "Rehearsals: 3 succeeded, 1 failed.", "exit code 1 (it has not logged in)");

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /**
  * The tenant {@code shop} of a {@link FakePlatform}, with what {@code spg99 each} asks about a database. The programs
  * of a test are shell scripts. They add a line to the file {@code runs}, which counts as a login. A line in {@code lost}
- * counts as a lost connection, and the file {@code gateway} as a restart of the Gateway.
+ * counts as a lost connection, one in {@code idle} as a login without a statement, and the file {@code gateway} as a restart of the Gateway.
  */
 final class FakeCustomers implements AutoCloseable {
 
@@ -178,7 +178,7 @@ final class FakeCustomers implements AutoCloseable {
         Json login = Json.object()
                 .with("application_name", "spg99 each")
                 .with("login_at", "" + logins)
-                .with("used_at", "" + logins)
+                .with("used_at", lines("idle").contains(database) ? Json.NULL : Json.of("" + logins))
                 .with("lost_at", losses == 0 ? Json.NULL : Json.of("" + losses));
         return Json.object()
                 .with("complete", true)

@@ -138,7 +138,8 @@ public final class ProgramInput implements AutoCloseable {
         }
     }
 
-    private synchronized boolean isEmpty() {
+    /** Whether no data has come so far. */
+    public synchronized boolean isEmpty() {
         return size == 0;
     }
 

@@ -82,6 +82,15 @@ public final class UserProgram {
         return words;
     }
 
+    /** Whether it is psql without {@code -c}, {@code -f} or {@code -l}, which takes its statements from its input. */
+    public boolean needsInput() {
+        return isPsql() && words.stream().skip(1).noneMatch(word -> word.matches("(?s)-\\w*[cfl].*|--(com|fil|li).*"));
+    }
+
+    private boolean isPsql() {
+        return words.getFirst().endsWith("/psql");
+    }
+
     /** Runs the program without input until it ends, or until {@code stop} holds. */
     @Deprecated
     public Exit run(Map<String, String> environment, Collection<String> secrets, Path log, BooleanSupplier stop) {
@@ -189,9 +198,7 @@ public final class UserProgram {
             return new Exit(end, output.lastLine().isEmpty() ? "exit code " + code : output.lastLine(), false);
         }
         // By default, psql ends a script that has had errors with the exit code 0.
-        String advice = words.getFirst().endsWith("/psql")
-                ? " (psql went on: add -v ON_ERROR_STOP=1)"
-                : " (its exit code was 0)";
+        String advice = isPsql() ? " (psql went on: add -v ON_ERROR_STOP=1)" : " (its exit code was 0)";
         return new Exit(end, output.error() + (code == 0 ? advice : ""), output.hasCertainError());
     }
 }

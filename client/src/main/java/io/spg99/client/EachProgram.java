@@ -235,23 +235,22 @@ final class EachProgram implements EachTask {
             return result.ended(Status.FAILED, "the program has not connected to its database")
                     .with(NEVER_CONNECTED, true);
         }
-        if (seen != Seen.USED && input.wasGivenUp() && mustConnect && !skips) {
-            return result.ended(
-                    Status.FAILED,
-                    "the program has run no statement, and standard input has had no data in time: write the input to a file first");
-        }
         // A customer can log in to a database that the script skips.
         boolean mayBeCustomer = !result.details().isTrue(LOGGED_IN) && connections.allowsSkipping();
         boolean lacksInput = program.needsInput() && input.isEmpty();
         if (mustConnect && (lacksInput || (seen == Seen.ONLY_LOGIN && !mayBeCustomer))) {
-            return result.ended(
-                    Status.FAILED,
-                    "the program has run no statement" + (lacksInput ? ": give psql -c, -f or an input" : ""));
+            String advice = input.wasGivenUp()
+                    ? ", and standard input has had no data in time: write the input to a file first"
+                    : lacksInput ? ": give psql -c, -f or an input" : "";
+            return result.ended(Status.FAILED, "the program has run no statement" + advice);
         }
         EachResult succeeded = result.ended(Status.SUCCEEDED, "");
         List<Json> notes = new ArrayList<>();
         if (skips) {
             notes.add(Json.of("The program has not logged in to this database."));
+        }
+        if (seen == Seen.NOT_REPORTED && input.wasGivenUp()) {
+            notes.add(Json.of("Standard input has had no data in time, so the program got an empty one."));
         }
         if (!exit.error().isEmpty()) {
             notes.add(Json.of("The exit code was 0, but the output has: " + exit.error()));

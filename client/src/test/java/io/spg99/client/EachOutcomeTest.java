@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -118,6 +121,25 @@ class EachOutcomeTest extends EachFixture {
         expect(0, shop.run("each", "-y", "shop/a", "--", "./psql", "-X1f", "v.sql"));
         expect(0, shop.run("each", "-y", "shop/a", "--", "./psql", "--command=SELECT"));
         expect(0, FakePlatform.run(shop.environment, directory, "ALTER", "each", "-y", "shop/a", "--", "./psql"));
+    }
+
+    /** The same command would repeat a run that has failed, although it has committed. */
+    @Test
+    @Slow
+    void anOpenInputWithoutDataFailsNoLongRunOnAnOlderServer() throws IOException {
+        shop.reportsLogins = false;
+        String[] words = FakeCustomers.words("shop/*", "cat").toArray(String[]::new);
+        Pipe pipe = Pipe.open();
+
+        try (InputStream silent = Channels.newInputStream(pipe.source())) {
+            expect(
+                    0,
+                    FakePlatform.run(shop.environment, directory, silent, words),
+                    "4 succeeded",
+                    "the program got an empty one");
+        } finally {
+            pipe.sink().close();
+        }
     }
 
     @Test

@@ -57,13 +57,16 @@ public final class ProgramInput implements AutoCloseable {
     /**
      * Writes the input to a run, and closes the stream at its end. After a {@link #failure} the stream stays open,
      * because a program would execute a script that was cut off.
+     *
+     * @param atEnd runs just before the stream is closed
      */
-    void feed(OutputStream run, BooleanSupplier isRunning) {
+    void feed(OutputStream run, BooleanSupplier isRunning, Runnable atEnd) {
         byte[] part = new byte[PART];
         try {
             for (long done = 0; isRunning.getAsBoolean() && failure().isEmpty(); ) {
                 int count = take(done, part);
                 if (count < 0) {
+                    atEnd.run();
                     run.close();
                     return;
                 }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -118,13 +119,18 @@ public final class UserProgram {
             ProgramOutput output = new ProgramOutput(log, secrets);
             Process process;
             Optional<String> stopped;
+            // A program that has had the end of its input is not cut off by a later failure.
+            AtomicBoolean fed = new AtomicBoolean();
+            Supplier<Optional<String>> cutOff = () -> input.failure().filter(any -> !fed.get());
             try (output;
                     ProgramGroup group = new ProgramGroup()) {
                 process = group.start(builder(environment));
-                Thread.ofPlatform().daemon().start(() -> input.feed(process.getOutputStream(), process::isAlive));
-                stopped = await(process, output, () -> input.failure().or(stop));
+                Thread.ofPlatform()
+                        .daemon()
+                        .start(() -> input.feed(process.getOutputStream(), process::isAlive, () -> fed.set(true)));
+                stopped = await(process, output, () -> cutOff.get().or(stop));
             }
-            return stopped.or(input::failure)
+            return stopped.or(cutOff)
                     .map(reason -> new Exit(End.INTERRUPTED, reason))
                     .orElseGet(() -> exit(process.exitValue(), output.lines()));
         } catch (IOException e) {

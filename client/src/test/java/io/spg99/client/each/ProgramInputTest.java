@@ -80,7 +80,8 @@ class ProgramInputTest {
         AtomicLong rounds = new AtomicLong();
         long began = System.nanoTime();
         try (ProgramInput input = new ProgramInput(pipe, directory, HANG)) {
-            Runnable feed = () -> input.feed(OutputStream.nullOutputStream(), () -> rounds.incrementAndGet() <= 20);
+            Runnable feed =
+                    () -> input.feed(OutputStream.nullOutputStream(), () -> rounds.incrementAndGet() <= 20, () -> {});
             Thread other = Thread.ofPlatform().start(feed);
             feed.run();
             other.join();
@@ -100,6 +101,21 @@ class ProgramInputTest {
             Awaitility.await().until(() -> input.failure().isPresent());
 
             assertEquals(End.INTERRUPTED, run(input, "cat").end());
+        }
+    }
+
+    /** Somebody may press Enter in ssh during a long migration. */
+    @Test
+    void lateDataDoesNotEndAProgramThatHasHadItsEmptyInput() throws IOException {
+        try (ProgramInput input = new ProgramInput(pipe, directory, Duration.ZERO)) {
+            CompletableFuture<Exit> exit = CompletableFuture.supplyAsync(
+                    () -> run(input, "cat; touch began; until [ -e late ]; do sleep 0.05; done"));
+            Awaitility.await().until(() -> Files.exists(directory.resolve("began")));
+            producer.write(1);
+            Awaitility.await().until(() -> input.failure().isPresent());
+            Files.createFile(directory.resolve("late"));
+
+            assertEquals(End.SUCCEEDED, exit.join().end());
         }
     }
 

@@ -39,16 +39,20 @@ record EachTemplates(Call call, EachAccess access) {
                 .formatted(EachReport.command(call, "point delete %s " + POINT, name));
     }
 
-    /** Returns false if an earlier run has left its point. */
+    /** Returns false if an earlier run has left its point. The server replaces one that a restore has outdated. */
     private boolean create(DatabaseName name) {
-        if (find(name).isPresent()) {
+        try {
+            call.api()
+                    .post(
+                            name.path() + "/restore-points",
+                            Json.object().with("name", POINT).with("expires_at", LIFETIME));
+            return true;
+        } catch (Failure e) {
+            if (e.isTemporary() || find(name).isEmpty()) {
+                throw e;
+            }
             return false;
         }
-        call.api()
-                .post(
-                        name.path() + "/restore-points",
-                        Json.object().with("name", POINT).with("expires_at", LIFETIME));
-        return true;
     }
 
     private void awaitReady(DatabaseName name) {

@@ -334,7 +334,8 @@ class EachOutcomeTest extends EachFixture {
         expect(0, shop.each(options, script));
         assertFalse(Files.exists(directory.resolve("point-a")));
         assertEquals(
-                List.of("POST /a/restore-points", "POST /a/restore-points"), shop.requests("POST .*/restore-points"));
+                List.of("DELETE /a/migration-point", "DELETE /a/migration-point"), shop.requests("DELETE .*point.*"));
+        assertEquals(List.of(), shop.requests("POST /[^a]/restore-points"));
     }
 
     @Test

@@ -124,6 +124,9 @@ final class FakeCustomers implements AutoCloseable {
         if (found.isEmpty() || lacksPoint) {
             return Optional.of(error(404, "NotFound", "there is no such database"));
         }
+        if (request.matches("POST .*/restore-points") && Files.exists(point(parts[1]))) {
+            return Optional.of(error(409, "Conflict", "the database already has this restore point"));
+        }
         return Optional.of(good(200, answer(method + (parts.length > 2 ? " " + parts[2] : ""), found.get(), body)));
     }
 

@@ -295,4 +295,26 @@ class EachIT {
         assertEquals("0", shop.query("present", "SELECT count(*) FROM tool_lock"));
         assertEquals("7", shop.query("later", "TABLE item"));
     }
+
+    @Test
+    void aPointThatARunHasLeftEndsWithARestoreOfItsTemplate_andTheNextRunReplacesIt() throws Exception {
+        String template = shop.name() + "/crm_template";
+        String from = "{\"from\": {\"database\": \"crm_template\"}}";
+        String tables = "SELECT string_agg(tablename, ' ') FROM pg_tables WHERE schemaname = 'public'";
+        String[] killedRun = {"each", template, "--yes", "--", "sh", "-c", "kill -9 $$"};
+        shop.put("crm_template", "{}");
+        cli.run("point", "create", template, "empty").good();
+        shop.execute("crm_template", "CREATE TABLE undone ()");
+        assertEquals(1, cli.run(killedRun).exitCode());
+
+        cli.run("db", "restore", template, "--at", "empty", "--yes").good();
+        shop.execute("crm_template", "CREATE TABLE mended ()");
+        shop.put("first", from);
+        assertEquals(1, cli.run(killedRun).exitCode());
+        shop.execute("crm_template", "CREATE TABLE tool_lock ()");
+        shop.put("second", from);
+
+        assertEquals("mended", shop.query("first", tables));
+        assertEquals("mended", shop.query("second", tables));
+    }
 }

@@ -68,13 +68,23 @@ record RestorePointRoutes(ApiServices services) {
 
     private CompletionStage<HttpResponse> create(DatabaseRow row, PointRequest.Create create) {
         return services.require(Feature.RESTORE_POINTS)
-                .thenCompose(open -> ask(row, create))
+                .thenCompose(open -> makeRoom(row, create))
+                .thenCompose(removed -> ask(row, create))
                 .thenApply(points -> {
                     boolean ready = points.getFirst().state().equals(RestorePointView.READY);
                     return OperationLog.withBegun(
                             Responses.json(ready ? StatusCodes.CREATED : StatusCodes.ACCEPTED, points.getFirst()),
                             points.getFirst().operationId());
                 });
+    }
+
+    /** The outdated point of an earlier migration would leave the next one without a point that new branches use. */
+    private CompletionStage<List<RestorePointView>> makeRoom(DatabaseRow row, PointRequest.Create create) {
+        CompletionStage<Boolean> outdated = create.name().equals(Sources.BEFORE_MIGRATION)
+                ? services.sources().hasOutdatedMigrationPoint(row, create.from())
+                : completedStage(false);
+        return outdated.thenCompose(
+                found -> found ? ask(row, new PointRequest.Delete(create.name())) : completedStage(List.of()));
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {

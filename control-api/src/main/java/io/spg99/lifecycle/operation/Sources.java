@@ -106,11 +106,26 @@ public record Sources(Catalog catalog, Histories histories) {
     CompletionStage<Source> forNewBranch(DatabaseRow parent) {
         return locate(Action.BRANCH, parent, Moment.NOW, From.AT)
                 .thenCompose(present -> find(parent, Moment.named(BEFORE_MIGRATION))
-                        .thenCompose(point -> point.flatMap(Source::pointLsn)
+                        .thenCompose(point -> point.filter(found -> !isOutdated(found, present))
+                                .flatMap(Source::pointLsn)
                                 // The run may end and delete its point before the branch is sealed. The history stays.
                                 .map(lsn -> find(parent, Moment.at(lsn))
                                         .thenApply(found -> found.orElseGet(point::orElseThrow)))
                                 .orElseGet(() -> CompletableFuture.completedStage(present))));
+    }
+
+    /** Whether the database has a point of a migration that new branches no longer use. */
+    public CompletionStage<Boolean> hasOutdatedMigrationPoint(DatabaseRow database, Source present) {
+        return find(database, Moment.named(BEFORE_MIGRATION))
+                .thenApply(point ->
+                        point.filter(found -> isOutdated(found, present)).isPresent());
+    }
+
+    /** A restore, a reset or an upgrade replaces the point's state. It begins a timeline beyond all earlier LSNs. */
+    private static boolean isOutdated(Source point, Source present) {
+        return point.pointLsn()
+                .filter(lsn -> lsn.isBefore(present.base().start()))
+                .isPresent();
     }
 
     private CompletionStage<Optional<Source>> find(DatabaseRow database, Moment moment) {

@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /** The task of {@code spg99 each -- PROGRAM}. */
 final class EachProgram implements EachTask {
@@ -115,9 +115,10 @@ final class EachProgram implements EachTask {
         String timeline = recorded.details().text(TIMELINE);
         boolean isSame =
                 timeline.isEmpty() || timeline.equals(recorded.database().timelineId());
-        return recorded.isApplied() && !isSame
-                ? recorded.ended(Status.UNKNOWN, "it was restored, reset, upgraded or moved after its run")
-                : recorded;
+        EachResult known = templates.reconcile(recorded, isSame);
+        return known.isApplied() && !isSame
+                ? known.ended(Status.UNKNOWN, "it was restored, reset, upgraded or moved after its run")
+                : known;
     }
 
     @Override
@@ -147,15 +148,15 @@ final class EachProgram implements EachTask {
     @Override
     public EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins) {
         Launch launch = launcher.prepare(program, input, name, name);
-        Supplier<EachResult> run = () -> {
+        Function<Consumer<EachResult>, EachResult> run = record -> {
             EachResult begun = withRestore(EachResult.of(database, Status.UNKNOWN), name, fields, access.now(name))
                     .with(TIMELINE, fields.text(TIMELINE))
                     .with("log", launch.log().toString());
             EachSessions before = access.patiently(() -> access.sessions(name));
-            begins.accept(begun);
+            record.accept(begun);
             return watch(launch, name, fields, before, begun, false);
         };
-        return isTemplate.test(database) ? templates.shielding(name, run) : run.get();
+        return isTemplate.test(database) ? templates.shielding(name, begins, run) : run.apply(begins);
     }
 
     private Seen unchecked() {

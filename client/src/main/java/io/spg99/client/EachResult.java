@@ -69,13 +69,16 @@ record EachResult(Selected database, Status status, Json details) {
         return new EachResult(database, status, more.with(field, value));
     }
 
+    EachResult without(String field) {
+        EachResult copy = with(field, "");
+        copy.details.fields().remove(field);
+        return copy;
+    }
+
     /** Returns a copy with another status, and with an error unless that is empty. */
     EachResult ended(Status end, String error) {
         EachResult copy = new EachResult(database, end, details).with("error", Cells.message(error));
-        if (error.isEmpty()) {
-            copy.details.fields().remove("error");
-        }
-        return copy;
+        return error.isEmpty() ? copy.without("error") : copy;
     }
 
     /** Returns a copy with the time since {@code began}, which is a {@link System#nanoTime}. */

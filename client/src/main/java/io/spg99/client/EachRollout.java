@@ -306,7 +306,7 @@ final class EachRollout {
         if (call.isInterrupted()) {
             throw Failure.failed("interrupted");
         }
-        record(begun, state);
+        record(begun.ended(Status.UNKNOWN, "the command has ended during the run"), state);
     }
 
     private EachResult record(EachResult result, EachState state) {
@@ -357,6 +357,16 @@ final class EachRollout {
                     .count();
             throw EachResult.failure(
                     all, "%d of %s did not succeed; %s".formatted(open, Plural.of(meant, "database"), advice));
+        }
+        Optional<EachResult> template = all.stream()
+                .filter(EachResult::isApplied)
+                .filter(result -> result.details().has(EachReport.POINT_NOTE))
+                .findFirst();
+        if (template.isPresent()) {
+            throw Failure.failed("%s is migrated, but still has its restore point. %s"
+                    .formatted(
+                            template.get().database().name(),
+                            template.get().details().text(EachReport.POINT_NOTE)));
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.spg99.client;
 
 import io.spg99.client.EachResult.Status;
-import java.net.HttpURLConnection;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Keeps a restore point of a template while that is migrated. The server makes new branches from this point, so a
@@ -17,21 +17,39 @@ record EachTemplates(Call call, EachAccess access) {
     /** The point outlasts a command that is killed, because the tool's lock does too. */
     private static final String LIFETIME = "24h";
 
-    /** @throws Failure before the run, if the point cannot be created */
-    EachResult shielding(DatabaseName name, Supplier<EachResult> run) {
+    /**
+     * @param begins gets the result with which the run begins
+     * @param run is given what it must call in place of {@code begins}
+     * @return a result with {@link EachReport#POINT_NOTE} if the point stays
+     * @throws Failure before the run, if the point cannot be created
+     */
+    EachResult shielding(
+            DatabaseName name, Consumer<EachResult> begins, Function<Consumer<EachResult>, EachResult> run) {
         boolean isNew = access.patiently(() -> create(name));
-        boolean keeps = !isNew;
+        EachResult result;
         try {
             awaitReady(name);
-            EachResult result = run.get();
-            // An earlier run's point stays until a run succeeds, because that run's lock makes the later ones fail.
-            keeps = result.status() == Status.UNKNOWN || (!isNew && result.status() != Status.SUCCEEDED);
-            return keeps ? result.with(EachReport.POINT_NOTE, note(name)) : result;
-        } finally {
-            if (!keeps) {
-                delete(name);
+            // After a killed command, only this line of the state file tells of the point.
+            result = run.apply(begun -> begins.accept(begun.with(EachReport.POINT_NOTE, note(name))));
+        } catch (RuntimeException e) {
+            if (isNew && !delete(name)) {
+                call.say(note(name));
             }
+            throw e;
         }
+        // An earlier run's point stays until a run succeeds, because that run's lock makes the later ones fail.
+        boolean keeps = result.status() == Status.UNKNOWN || (!isNew && result.status() != Status.SUCCEEDED);
+        return keeps || !delete(name) ? result.with(EachReport.POINT_NOTE, note(name)) : result;
+    }
+
+    /** Drops the note of an earlier command if new branches no longer use its point. */
+    EachResult reconcile(EachResult recorded, boolean hasSameTimeline) {
+        if (!recorded.details().has(EachReport.POINT_NOTE)) {
+            return recorded;
+        }
+        boolean isUsed = hasSameTimeline
+                && access.patiently(() -> find(recorded.database().name())).isPresent();
+        return isUsed ? recorded : recorded.without(EachReport.POINT_NOTE);
     }
 
     private String note(DatabaseName name) {
@@ -76,21 +94,24 @@ record EachTemplates(Call call, EachAccess access) {
         return name.path() + Api.path("restore-points", POINT);
     }
 
-    private void delete(DatabaseName name) {
+    /** Returns false if new branches may still be made from the point. */
+    private boolean delete(DatabaseName name) {
+        String path = name.path() + "/migration-point";
         try {
-            // A server of an older release has only the second route, which needs can_delete.
-            access.patiently(() -> deletes(name.path() + "/migration-point") || deletes(path(name)));
+            return access.patiently(() -> {
+                Api.Answer answer = call.api().send("DELETE", path, "");
+                if (answer.isError("NotFound")) {
+                    // A server of an older release has only this route. It ignores the point, so a refusal does no
+                    // harm.
+                    call.api().send("DELETE", path(name), "");
+                } else if (!answer.good()) {
+                    throw call.api().failure(path, answer);
+                }
+                return true;
+            });
         } catch (Failure e) {
-            call.say("Could not delete the restore point %s of %s: %s. %s"
-                    .formatted(POINT, name, e.getMessage(), note(name)));
+            call.say("Could not delete the restore point %s of %s: %s.".formatted(POINT, name, e.getMessage()));
+            return false;
         }
-    }
-
-    private boolean deletes(String path) {
-        Api.Answer answer = call.api().send("DELETE", path, "");
-        if (!answer.good() && answer.status() != HttpURLConnection.HTTP_NOT_FOUND) {
-            throw call.api().failure(path, answer);
-        }
-        return answer.good();
     }
 }

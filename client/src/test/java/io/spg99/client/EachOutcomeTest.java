@@ -339,6 +339,50 @@ class EachOutcomeTest extends EachFixture {
     }
 
     @Test
+    void theCommandFailsAsLongAsThePointOfAMigratedTemplateGivesNewBranchesTheOldSchema() throws IOException {
+        shop.add("template");
+        shop.intercept = request -> Optional.of(FakePlatform.error(503, "Unavailable", "try again"))
+                .filter(any -> request.startsWith("DELETE"));
+        String options = "shop/template --state v.jsonl --timeout 0s";
+        String advice = "'spg99 point delete shop/template spg99_each'";
+
+        expect(1, shop.each(options, "true"), "Databases: 1 succeeded.", advice);
+        expect(1, shop.each(options, "true"), "1 succeeded (1 earlier)", advice);
+        Files.delete(directory.resolve("point-template"));
+        expect(0, shop.each(options, "true"));
+
+        assertEquals("template", shop.runs());
+    }
+
+    @Test
+    void aPointThatAnOlderServerIgnoresIsNoProblem_ifTheKeyMayNotDeleteIt() {
+        shop.add("template");
+        shop.intercept = request -> Optional.of(
+                        request.endsWith("/migration-point")
+                                ? FakePlatform.error(404, "NotFound", "there is no such route")
+                                : FakePlatform.error(403, "Forbidden", "the key lacks can_delete"))
+                .filter(any -> request.startsWith("DELETE"));
+
+        Outcome outcome = expect(0, shop.each("shop/template", "true"));
+
+        assertFalse(outcome.err().contains("new branches"), outcome.err());
+    }
+
+    @Test
+    void afterAKilledCommand_theNextOneExplainsTheOutcomeAndNamesTheTemplatesPoint() throws IOException {
+        shop.add("template");
+        String script = "cp v.jsonl killed.jsonl";
+        expect(0, shop.each("shop/template --state v.jsonl", script));
+        write("point-template", "");
+
+        expect(
+                1,
+                shop.each("shop/template --state killed.jsonl", script),
+                "unknown outcome: the command has ended during the run",
+                "'spg99 point delete shop/template spg99_each'");
+    }
+
+    @Test
     void aTemplateIsNotMigratedWithoutItsPoint() throws IOException {
         shop.add("template");
         shop.intercept = request -> Optional.of(FakePlatform.error(409, "Conflict", "it has 100 restore points"))

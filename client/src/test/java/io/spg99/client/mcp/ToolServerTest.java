@@ -119,6 +119,23 @@ class ToolServerTest {
         assertEquals(1, Collections.frequency(methods, "POST"), methods::toString);
     }
 
+    /** Without a moment, a branch has the state from before a run of 'spg99 each' that has left its point. */
+    @Test
+    void givenATrial_thenItsBranchHasThePresentState() throws Exception {
+        CountDownLatch asked = new CountDownLatch(1);
+        List<String> bodies = new CopyOnWriteArrayList<>();
+        ApiCalls api = (method, path, body) -> {
+            bodies.add(body);
+            asked.countDown();
+            return "{\"state\":\"ready\"}";
+        };
+
+        answeredIds(api, call(1, "try_migration"), asked, "");
+
+        assertEquals(
+                "now", JsonApi.MAPPER.readTree(bodies.getFirst()).at("/from/at").asText());
+    }
+
     private static String call(int id, String tool) {
         return """
                 {"jsonrpc":"2.0","id":%d,"method":"tools/call",\

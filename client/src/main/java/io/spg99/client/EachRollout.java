@@ -337,7 +337,11 @@ final class EachRollout {
                 : "without --state, the same command runs on all of them again";
         if (call.isInterrupted()) {
             // The exiting program never gets to print a failure.
-            call.say("spg99: interrupted; " + next);
+            boolean needsRetry = call.has("--state")
+                    && !call.has("--retry")
+                    && all.stream().anyMatch(result -> result.status() == Status.UNKNOWN);
+            call.say("spg99: interrupted; " + next
+                    + (needsRetry ? ", but repeats a run with an unknown outcome only with --retry" : ""));
             return;
         }
         if (problem.isPresent()) {

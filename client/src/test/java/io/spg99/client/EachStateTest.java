@@ -219,7 +219,11 @@ class EachStateTest extends EachFixture {
 
         terminate(startUntilHeld(ONE_BY_ONE));
         assertTrue(read("output").contains("1 succeeded, 1 with an unknown outcome, 2 not run."), read("output"));
-        assertTrue(read("output").endsWith("spg99: interrupted; the same command continues\n"), read("output"));
+        assertTrue(
+                read("output")
+                        .endsWith(
+                                "spg99: interrupted; the same command continues, but repeats a run with an unknown outcome only with --retry\n"),
+                read("output"));
 
         Files.delete(directory.resolve("hold"));
         expect(0, shop.each(ONE_BY_ONE + " --retry", HOLDS));

@@ -146,10 +146,15 @@ final class EachAccess {
 
     /** Does work that wakes a database, and then lets that sleep early if it was asleep before. */
     EachResult waking(DatabaseName name, Json before, Supplier<EachResult> work) {
+        boolean wakes = List.of("stopped", "stopping").contains(before.text("state"));
         try {
             return work.get();
+        } catch (Failure e) {
+            // A key that is refused has woken nothing.
+            wakes &= e.exitCode() != Failure.NOT_ALLOWED;
+            throw e;
         } finally {
-            if (List.of("stopped", "stopping").contains(before.text("state"))) {
+            if (wakes) {
                 letSleep(name);
             }
         }

@@ -143,6 +143,17 @@ class EachRolloutTest extends EachFixture {
     }
 
     @Test
+    void aKeyThatCanWakeNoDatabaseIsNotToldThatTheyStayAwake() {
+        shop.intercept = request -> Optional.of(FakePlatform.error(403, "Forbidden", "this API key lacks a permission"))
+                .filter(any -> request.matches(".*/(credentials|sleep-if-unused)"));
+
+        String messages =
+                expect(Failure.NOT_ALLOWED, shop.each("shop/*", "true")).err();
+
+        assertFalse(messages.contains("stay awake"), messages);
+    }
+
+    @Test
     void aKeyThatLacksAPermissionGivesItsOwnExitCode_unlessARunHasFailedToo() throws IOException {
         Api.Answer forbidden = FakePlatform.error(403, "Forbidden", "this API key lacks can_create_db");
         expect(1, shop.each("shop/d --state v.jsonl", "false"));

@@ -89,7 +89,7 @@ enum MigrationTool {
                     """.formatted(sql));
         }
     },
-    DBMATE("node_modules/.bin/dbmate --no-dump-schema up") {
+    DBMATE("node_modules/.bin/dbmate --no-dump-schema migrate") {
         @Override
         Map<String, String> files(String sql) {
             return Map.of("db/migrations/1_email.sql", "-- migrate:up\n%s\n-- migrate:down\n".formatted(sql));

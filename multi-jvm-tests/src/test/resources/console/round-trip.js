@@ -150,3 +150,9 @@ test('sequences continue after the imported IDs, and never move back', async () 
   await load('item', '"a""\\",b,down,ahead,small,other,first\n7,9007199254740993,-5,1,3,20,1\n2,1,-1,2,99,4,0\n');
   assert.deepEqual(await run('INSERT INTO item DEFAULT VALUES RETURNING *'), [['8', '9007199254740994', '-6', '100', '4', '21', '2', '3']]);
 });
+
+test('a row that the table had before does not move a sequence', async () => {
+  await run('CREATE TABLE person (id serial PRIMARY KEY) PARTITION BY LIST (id)', 'CREATE TABLE anyone PARTITION OF person DEFAULT', 'INSERT INTO person VALUES (2147483647)');
+  await load('person', 'id\n5\n');
+  assert.deepEqual(await run('INSERT INTO person DEFAULT VALUES RETURNING *'), [['6']]);
+});

@@ -14,8 +14,8 @@ final class ImportedSequences {
                 pg_catalog.set_config('csv_import.columns', $2, true)""";
 
     /**
-     * A sequence never moves back, and values outside its range do not count. The search path is put back for the
-     * triggers that run at the commit.
+     * A sequence never moves back, and values outside its range do not count. Neither do older rows, of which one with a
+     * special high ID would use the sequence up. The search path is put back for the triggers that run at the commit.
      */
     private static final String ADVANCE = """
             /* spg99 */ DO $$
@@ -23,10 +23,13 @@ final class ImportedSequences {
                 usual_path pg_catalog.text := pg_catalog.current_setting('search_path');
                 relation pg_catalog.regclass := pg_catalog.current_setting('csv_import.relation')::pg_catalog.oid;
                 one record;
+                is_imported pg_catalog.text;
                 reached numeric;
                 following numeric;
             BEGIN
                 PERFORM pg_catalog.set_config('search_path', 'pg_catalog, pg_temp', true);
+                SELECT CASE WHEN relkind IN ('r', 'p') THEN 'age(xmin) <= 0' ELSE 'true' END INTO is_imported
+                    FROM pg_class WHERE oid = relation::oid;
                 FOR one IN
                     SELECT a.attname, s.seqrelid::regclass AS id, s.seqincrement AS step, s.seqmin, s.seqmax
                     FROM pg_attribute a
@@ -42,8 +45,8 @@ final class ImportedSequences {
                         AND coalesce(nullif(t.typbasetype, 0::oid), t.oid) = ANY ('{int2, int4, int8, numeric}'::regtype[]::oid[])
                 LOOP
                     BEGIN
-                        EXECUTE format('SELECT %s(%I) FROM %s WHERE %2$I BETWEEN $1 AND $2',
-                            CASE WHEN one.step > 0 THEN 'max' ELSE 'min' END, one.attname, relation)
+                        EXECUTE format('SELECT %s(%I) FROM %s WHERE %2$I BETWEEN $1 AND $2 AND %4$s',
+                            CASE WHEN one.step > 0 THEN 'max' ELSE 'min' END, one.attname, relation, is_imported)
                             INTO reached USING one.seqmin, one.seqmax;
                         EXECUTE format('SELECT last_value::numeric + is_called::int * $1 FROM %s', one.id)
                             INTO following USING one.step;

@@ -156,3 +156,32 @@ test('a row that the table had before does not move a sequence', async () => {
   await load('person', 'id\n5\n');
   assert.deepEqual(await run('INSERT INTO person DEFAULT VALUES RETURNING *'), [['6']]);
 });
+
+test('a column stores each value as the dialog shows it, although its type would round or cut it', async () => {
+  await run('CREATE DOMAIN cents AS numeric(8,2)', 'CREATE DOMAIN price AS cents');
+  const moments = ['2026-12-31 23:59:59.9996', '1999-01-02 03:04:05.5', '2026-01-02 03:04:05.1234567', '2026-01-02 03:04:05.120'];
+  const exactTypes = {
+    numeric: {
+      real: ['16777217', '0.123456789', '0.1', '-1.00000001e10'],
+      'double precision': ['9007199254740993', '0.12345678901234567890', '0.1', '1e300'],
+      'numeric(8,2)': ['1.2345e1', '5e-3', '-1e-400', '1.5e2'],
+      'numeric(8,-2)': ['1250', '-49.5', '1200', '0'],
+      price: ['1.005', '2.5', '3', '-0.999'],
+      money: ['1.005', '2.5', '3', '-0.999'],
+    },
+    timestamptz: { 'timestamp(0)': moments, timestamp: moments, 'timestamptz(3)': moments.map((moment) => `${moment}+05:45`) },
+    interval: { 'time(0)': ['23:59:59.9', '9:15:01.4', '10:00', '10:59:59.5'], time: ['10:00:00+03', '2026-01-02 10:00', '1:02:03.1234567', '24:00'] },
+    text: { 'varchar(2)': ['ab  ', 'a   ', '😀😀 ', 'a'] },
+  };
+  const columns = Object.entries(exactTypes).flatMap(([exact, types]) => Object.entries(types).map(([type, cells]) => ({ exact, type, cells })));
+  await run(`CREATE TABLE narrow (n int, ${columns.map(({ type }, i) => `c${i} ${type}`)})`);
+  const job = await load('narrow', `n,${columns.map((_, i) => `c${i}`)}\n${times(4, (n) => `${n},${columns.map(({ cells }) => cells[n])}\n`).join('')}`);
+  const shown = columns.map(({ cells }, i) => cells.map((cell) => job.prepared.changes[i + 1].first.get(cell)?.value ?? cell));
+  const differing = columns.map(({ exact, type }, i) => {
+    const stored = `c${i}::${type === 'money' ? 'numeric' : 'text'}`;
+    return `SELECT '${type}', shown, ${stored}::text FROM narrow, LATERAL (SELECT ($${i + 1}::json ->> n) AS shown) s
+      WHERE CASE WHEN pg_input_is_valid(shown, '${exact}') THEN ${stored}::${exact} <> shown::${exact} ELSE true END`;
+  });
+  assert.deepEqual(await run({ query: differing.join(' UNION ALL '), params: shown.map((values) => JSON.stringify(values)) }), []);
+  assert.deepEqual([shown[0][2], shown[1][2], shown[2][3]], ['0.1', '0.1', '1.5e2'], 'what is not rounded is not listed');
+});

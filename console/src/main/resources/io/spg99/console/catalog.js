@@ -46,7 +46,7 @@ const TABLE = `SELECT c.relkind::text AS kind, c.reltuples::float8 AS estimate, 
 
 /** Only the operators of a superuser count, which are those of an extension. */
 const COLUMNS = `SELECT a.attname AS name, format_type(a.atttypid, a.atttypmod) AS type,
-    format('%s.%I', base.typnamespace::regnamespace, base.typname) AS "plainType",
+    format('%s.%I', base.typnamespace::regnamespace, base.typname) AS "plainType", format_type(base.oid, base.modifier) AS "baseType",
     (SELECT coalesce(json_object_agg(oprname, oprnamespace::regnamespace), '{}') FROM pg_operator JOIN pg_roles r ON r.oid = oprowner
       WHERE oprleft = base.oid AND oprright = base.oid AND r.rolsuper) AS operators,
     t.typcategory::text AS category, NOT a.attnotnull AS "isNullable", a.attgenerated <> '' AS "isGenerated",
@@ -57,8 +57,9 @@ const COLUMNS = `SELECT a.attname AS name, format_type(a.atttypid, a.atttypmod) 
     CASE WHEN t.typcategory = 'B' THEN '["true", "false"]'
       ELSE (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid) END AS choices
   FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum,
-    LATERAL (WITH RECURSIVE chain (oid) AS (SELECT t.oid UNION ALL SELECT typbasetype FROM chain JOIN pg_type USING (oid) WHERE typtype = 'd')
-      SELECT oid, typname, typnamespace FROM chain JOIN pg_type USING (oid) WHERE typtype <> 'd') base
+    LATERAL (WITH RECURSIVE chain (oid, modifier) AS (
+        SELECT t.oid, a.atttypmod UNION ALL SELECT typbasetype, typtypmod FROM chain JOIN pg_type USING (oid) WHERE typtype = 'd')
+      SELECT oid, modifier, typname, typnamespace FROM chain JOIN pg_type USING (oid) WHERE typtype <> 'd') base
   WHERE a.attrelid = ${OID} AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`;
 
 const INDEXES = `SELECT c.relname AS name, pg_get_indexdef(c.oid) AS definition, pg_relation_size(c.oid)::float8 AS bytes

@@ -197,8 +197,8 @@ export class ImportJob {
       if (choice === SKIP || !choice) {
         return undefined;
       }
-      const { name, category, type } = this.table?.columns[Number(choice)] ?? { name: this.nameOf(i), category: TYPES[choice], type: choice };
-      return { name, category, type };
+      const { name, category, baseType } = this.table?.columns[Number(choice)] ?? { name: this.nameOf(i), category: TYPES[choice], baseType: choice };
+      return { name, category, type: baseType };
     });
   }
 

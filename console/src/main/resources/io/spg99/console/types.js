@@ -310,6 +310,7 @@
  * @typedef {object} Column
  * @property {string} name
  * @property {string} type
+ * @property {string} baseType the type, or that below a domain, with its length or precision
  * @property {string} plainType with its schema; no domain, and without a length or precision, so that a cast to it cuts nothing
  * @property {Record<string, string>} operators the schema of each operator that takes exactly that type
  * @property {string} category pg_type.typcategory

@@ -76,14 +76,13 @@ async function exported(name, query = '') {
 }
 
 /** Accepts all that the dialog proposes. A table that does not exist is created. */
-async function load(name, content) {
+async function load(name, content, signal) {
   const job = new ImportJob(DATABASE, await described(name));
   job.tableName = name;
   job.read(() => job.open(new File([content], 'file.csv')));
   await job.reading;
   assert.equal(job.problem, '');
-  await job.send('public');
-  return job;
+  return { prepared: job.prepared, ...(await job.send('public', signal)) };
 }
 
 /** @returns {Promise<string[]>} the names of its columns */
@@ -184,4 +183,31 @@ test('a column stores each value as the dialog shows it, although its type would
   });
   assert.deepEqual(await run({ query: differing.join(' UNION ALL '), params: shown.map((values) => JSON.stringify(values)) }), []);
   assert.deepEqual([shown[0][2], shown[1][2], shown[2][3]], ['0.1', '0.1', '1.5e2'], 'what is not rounded is not listed');
+});
+
+test('an import that commits just before Cancel is reported as imported', async () => {
+  await run('CREATE TABLE late (id int)');
+  const [usual, cancel] = [fetch, new AbortController()];
+  globalThis.fetch = async (path, options) => {
+    const response = await usual(path, options);
+    if (path.includes('/import?')) {
+      assert.deepEqual([...new URLSearchParams(path.split('?')[1]).keys()], ['schema', 'table'], 'a node of 0.5.0 refuses other parameters');
+      cancel.abort();
+      cancel.signal.throwIfAborted();
+    }
+    return response;
+  };
+  const job = await load('late', 'id\n1\n', cancel.signal).finally(() => (globalThis.fetch = usual));
+  assert.match(job.summary, /too late/);
+  assert.deepEqual(await run('TABLE late'), [['1']]);
+});
+
+test('a label cannot end its comment, and names only one import', async () => {
+  await run('CREATE TABLE labelled (id int)');
+  const send = (label) => post(`${DATABASE}/import?table=labelled`, new Blob(['id\n1\n']), { 'Spg99-Label': label });
+  await assert.rejects(send('*/'), { status: 400 });
+  const label = `once-${Date.now()}`;
+  await send(label);
+  await assert.rejects(send(label), { status: 409 });
+  assert.deepEqual(await run('TABLE labelled'), [['1']]);
 });

@@ -1,6 +1,7 @@
 // An import of a CSV file into a table: what the file shows, what the user has chosen, and the upload. import.js draws it.
 
 import { ApiError, post } from './api.js';
+import { awaitLateCommit, newRequestName } from './cancelling.js';
 import { FIRST_YEAR } from './dates.js';
 import { count, size } from './format.js';
 import { findMisfits, kindOfType, Repairs } from './misfits.js';
@@ -250,8 +251,8 @@ export class ImportJob {
     }
     const { schema, name } = this.table ?? { schema: newSchema, name: this.tableName };
     [name, ...targets.map((target) => target?.name ?? '')].forEach(checkName);
-    const label = crypto.getRandomValues(new Uint32Array(3)).join('-');
-    const query = new URLSearchParams({ schema, table: name, label });
+    const label = newRequestName();
+    const query = new URLSearchParams({ schema, table: name });
     if (!this.table) {
       query.set(
         'create',
@@ -261,15 +262,17 @@ export class ImportJob {
       );
     }
     const { body, lines } = prepared;
-    const sent = post(`${this.path}/import?${query}`, body, { 'Content-Type': body.type }, signal);
-    const { rowCount } = await sent.catch(async (error) => {
-      if (signal?.aborted) {
-        await cancelCopy(this.path, label);
-        throw error;
+    const sent = post(`${this.path}/import?${query}`, body, { 'Content-Type': body.type, 'Spg99-Label': label }, signal);
+    try {
+      const { rowCount } = await sent;
+      return { schema, name, summary: t(leftOut > 0 ? 'csv_imported_without' : 'csv_imported', { count: count(rowCount), leftOut: count(leftOut) }) };
+    } catch (error) {
+      if (!signal?.aborted) {
+        throw located(error, lines);
       }
-      throw located(error, lines);
-    });
-    return { schema, name, summary: t(leftOut > 0 ? 'csv_imported_without' : 'csv_imported', { count: count(rowCount), leftOut: count(leftOut) }) };
+      await awaitLateCommit(label, signal, () => cancelCopy(this.path, label));
+      return { schema, name, summary: t('csv_too_late') };
+    }
   }
 }
 
@@ -279,9 +282,9 @@ export class ImportJob {
  * @param {string} path of the database
  * @param {string} label of the import
  */
-async function cancelCopy(path, label) {
+function cancelCopy(path, label) {
   const query = ownStatement(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE state = 'active' AND starts_with(query, $1)`);
-  await administer(path, [{ query, params: [`/* import ${label} */`] }]).catch(() => Promise.reject(new Refusal(t('sql_check'))));
+  return administer(path, [{ query, params: [`/* import ${label} */`] }]);
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { ApiError } from './api.js';
+import { awaitLateCommit, newRequestName } from './cancelling.js';
 import { Field } from './field.js';
 import { count } from './format.js';
 import { jsonTypeOf } from './json.js';
@@ -29,14 +30,19 @@ const mismatch = (rows, expected = 1) => new Refusal(t(rows > expected ? 'row_no
  * @param {{assignments?: Assignment[], rows?: number}} about the values that are the first parameters, and how many rows must change
  */
 async function change({ path, reload }, statements, signal, { assignments = [], rows }) {
+  const name = newRequestName();
   try {
-    await transact(path, statements, { signal });
+    await transact(path, statements, { signal, name });
     reload();
   } catch (error) {
+    if (signal.aborted) {
+      await awaitLateCommit(name, signal).finally(reload);
+      throw new Refusal(t('row_too_late'));
+    }
     if (!(error instanceof ApiError) || error.status === 0) {
       // The commit may have come first, and then the rows show it.
       reload();
-      throw signal.aborted ? error : new Refusal(t('sql_check'));
+      throw new Refusal(t('sql_check'));
     }
     if (error.body.constraint === ONE_ROW) {
       throw mismatch(Number(error.body.detail), rows);

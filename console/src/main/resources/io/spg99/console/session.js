@@ -52,11 +52,11 @@ export function administer(path, queries) {
  *
  * @param {string} path of the database
  * @param {Statement[]} queries
- * @param {{readOnly?: boolean, signal?: AbortSignal}} [options]
+ * @param {{readOnly?: boolean, signal?: AbortSignal, name?: string}} [options] the server keeps the outcome under the name
  * @returns {Promise<(string | null)[][]>} the rows of the last one
  */
-export async function transact(path, queries, { readOnly = false, signal } = {}) {
-  const headers = { 'Neon-Array-Mode': 'true', 'Neon-Raw-Text-Output': 'true' };
+export async function transact(path, queries, { readOnly = false, signal, name } = {}) {
+  const headers = { 'Neon-Array-Mode': 'true', 'Neon-Raw-Text-Output': 'true', ...(name ? { 'Idempotency-Key': name } : {}) };
   const { results } = await post(`${path}/sql`, { queries, read_only: readOnly }, headers, signal);
   return results.at(-1).rows;
 }

@@ -109,7 +109,7 @@ export function messagesView() {
  * @param {() => string} [parts.dismiss] gives the text of the button that closes the dialog while no work runs
  * @param {boolean} [parts.dangerous]
  * @param {boolean} [parts.wide]
- * @param {boolean} [parts.stoppable] the work stops at its signal and then fails; a Refusal is shown in place of "Cancelled"
+ * @param {boolean} [parts.stoppable] the work stops at its signal, and throws the signal's reason once it knows that it has changed nothing
  * @param {() => string} [parts.unsaved] gives a warning, if any, that the first Escape shows instead of closing the dialog
  * @param {(form: FormData, cancelled: AbortSignal) => Promise<void>} [parts.work]
  * @returns {() => void} draws it again; input in its form does that too
@@ -139,7 +139,7 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
       dialog.close();
     } catch (error) {
       problem = why(error);
-      if (cancelled.signal.aborted && !(error instanceof Refusal)) {
+      if (cancelled.signal.aborted && error === cancelled.signal.reason) {
         say(t('cancelled'));
       } else if (!dialog.open) {
         say(problem, true);

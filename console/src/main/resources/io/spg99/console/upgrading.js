@@ -41,7 +41,10 @@ export function askToUpgrade(database, version) {
 async function check(path, version, cancelled) {
   let report;
   do {
-    report = await post(path, { postgres_version: version, check: true, trial_id: report?.trial_id }, undefined, cancelled);
+    report = await post(path, { postgres_version: version, check: true, trial_id: report?.trial_id }, undefined, cancelled).catch((error) => {
+      cancelled.throwIfAborted();
+      throw error;
+    });
   } while (report.trial_id);
   return report;
 }

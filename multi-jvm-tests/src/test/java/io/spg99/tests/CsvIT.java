@@ -124,8 +124,7 @@ class CsvIT {
                         .body()
                         .path("code")
                         .asText());
-        for (String query :
-                new String[] {"", "?table=t&create=text", "?table=t&create=text,int);--", "?table=t&label=*/"}) {
+        for (String query : new String[] {"", "?table=t&create=text", "?table=t&create=text,int);--"}) {
             assertEquals(
                     "BadRequest",
                     dev.api()

@@ -10,6 +10,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +110,21 @@ public final class KeptAnswers {
             return new Begun.Answered(row.getInt(2), masterKey.open(body, place));
         }
         return row.getTimestamp(4).toInstant().isBefore(runningSince) ? new Begun.Unanswered() : new Begun.Running();
+    }
+
+    /**
+     * Tells what has become of a request, and begins nothing. It is empty if no request has the key.
+     *
+     * @param longest as for {@link #beginAtMostOnce}
+     */
+    public CompletionStage<Optional<Begun>> find(ApiKey key, String idempotencyKey, Duration longest) {
+        Instant now = clock.instant();
+        String select =
+                "SELECT true, status, sealed_body, begun_at FROM catalog.answer" + OF_REQUEST + " AND begun_at >= ?";
+        Queries.Reader<Begun> before = row -> before(row, place(key.id(), idempotencyKey), now.minus(longest));
+        return sql.ofKey(key)
+                .transaction(
+                        connection -> first(connection, select, before, key.id(), idempotencyKey, now.minus(KEPT)));
     }
 
     private static String place(String keyId, String idempotencyKey) {

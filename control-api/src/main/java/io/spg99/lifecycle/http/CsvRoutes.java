@@ -11,6 +11,7 @@ import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.lifecycle.sql.SqlSettings;
 import io.spg99.lifecycle.sql.SqlWork;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,9 @@ final class CsvRoutes {
 
     /** PostgreSQL would cut a longer name, and so might find another table. */
     private static final int MAX_NAME_BYTES = 63;
+
+    /** It is a header, because an older node ignores unknown headers but refuses unknown parameters. */
+    private static final String LABEL = "Spg99-Label";
 
     private final ApiServices services;
     private final SqlRoutes sql;
@@ -62,7 +66,7 @@ final class CsvRoutes {
                                 database + "/import",
                                 request -> sql.tenantLogin(request).thenCompose(login -> load(request, login)))
                         .needs(Permission.CAN_CREATE_DB)
-                        .query("schema", "table", "create", "label")
+                        .query("schema", "table", "create")
                         .raw());
     }
 
@@ -114,16 +118,37 @@ final class CsvRoutes {
                             "an import does not support the header \"Idempotency-Key\": remove it, and check the table"
                                     + " before you retry"));
         }
-        sql.extendTimeout(http);
+        Optional<String> label = request.header(LABEL);
+        if (label.filter(CsvImport.LABEL.asMatchPredicate().negate()).isPresent()) {
+            return sql.refuse(
+                    request,
+                    ApiError.badField(
+                            LABEL,
+                            "header \"" + LABEL + "\" must have 1 to 64 letters, digits, hyphens or underscores"));
+        }
+        Duration longest = sql.extendTimeout(http);
+        SqlIdempotency kept = new SqlIdempotency(services.catalog().answers(), request);
         SqlEgress egress = new SqlEgress(services.apiMark(), services.meter());
         AtomicBoolean admitted = new AtomicBoolean();
         Supplier<CompletionStage<SqlRunner.Upload>> read = () -> {
             admitted.set(true);
-            return upload(request, login, egress);
+            return upload(request, login, egress)
+                    .thenCompose(upload -> label.map(text -> kept.claimLabel(text, longest)
+                                    .thenApply(first -> upload)
+                                    .exceptionallyCompose(failure -> refuse(upload.file(), failure)))
+                            .orElseGet(() -> CompletableFuture.completedStage(upload)));
         };
         return sql.runner()
                 .load(login, read, ClientGone.of(http))
-                .thenCompose(outcome -> respond(http, admitted.get(), outcome, egress));
+                .thenCompose(outcome -> kept.settle(outcome, SqlResponses.of(outcome, settings))
+                        .thenCompose(settled -> respond(http, admitted.get(), outcome, egress)));
+    }
+
+    /** Reads the rest of the file first, because a client that is answered while it sends may never see the answer. */
+    private <T> CompletionStage<T> refuse(Source<ByteString, ?> file, Throwable refusal) {
+        return file.onErrorComplete()
+                .run(materializer)
+                .thenCompose(discarded -> CompletableFuture.failedStage(refusal));
     }
 
     /** Reads the first piece of the file, because the statement needs the names in its header. */
@@ -148,9 +173,7 @@ final class CsvRoutes {
                         return CompletableFuture.completedStage(
                                 new SqlRunner.Upload(new SqlRequest(login, work, egress), file));
                     } catch (ApiError refusal) {
-                        return file.onErrorComplete()
-                                .run(materializer)
-                                .thenCompose(discarded -> CompletableFuture.failedStage(refusal));
+                        return refuse(file, refusal);
                     }
                 });
     }
@@ -170,11 +193,7 @@ final class CsvRoutes {
                     "must have a type for each of the " + columns.size() + " columns; the types are "
                             + String.join(", ", CsvImport.TYPES));
         }
-        Optional<String> label = request.query("label");
-        if (label.filter(CsvImport.LABEL.asMatchPredicate().negate()).isPresent()) {
-            throw ApiError.parameter("label", "must have 1 to 64 letters, digits, hyphens or underscores");
-        }
-        return CsvImport.work(name(request, "schema"), table, columns, types, label);
+        return CsvImport.work(name(request, "schema"), table, columns, types, request.header(LABEL));
     }
 
     private static Optional<String> name(ApiRequest request, String parameter) {

@@ -142,7 +142,8 @@ public final class HttpApi {
                         new SettingRoutes(settings, services.nodes()).routes(),
                         new SubscriptionSourceRoutes(config).routes(),
                         sql.routes(),
-                        sql.csvRoutes())
+                        sql.csvRoutes(),
+                        sql.requestRoutes())
                 .flatMap(List::stream)
                 .toList();
     }

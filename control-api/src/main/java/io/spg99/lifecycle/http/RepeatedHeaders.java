@@ -10,7 +10,7 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 final class RepeatedHeaders {
 
     private static final Pattern SINGLE =
-            Pattern.compile("authorization|idempotency-key|last-event-id|neon-[a-z-]{1,40}");
+            Pattern.compile("authorization|idempotency-key|last-event-id|spg99-label|neon-[a-z-]{1,40}");
 
     private RepeatedHeaders() {}
 

@@ -83,6 +83,17 @@ final class SqlIdempotency {
         });
     }
 
+    /** Keeps the outcome of an import under its label. Files are not compared, so a label that is in use is refused. */
+    CompletionStage<Done> claimLabel(String label, Duration longest) {
+        return answers.beginAtMostOnce(request.key(), label, "import", longest).thenApply(begun -> {
+            if (!(begun instanceof Begun.First)) {
+                throw ApiError.conflict("another request has this label: use a new label for each import");
+            }
+            claimed = Optional.of(label);
+            return Done.getInstance();
+        });
+    }
+
     /** Keeps the answer, or releases the key. A catalog that is away does not hide the answer from the client. */
     CompletionStage<HttpResponse> settle(SqlOutcome outcome, HttpResponse response) {
         Optional<String> key = claimed;

@@ -125,6 +125,10 @@ final class SqlRoutes {
         return new CsvRoutes(services, this, materializer).routes();
     }
 
+    List<Route> requestRoutes() {
+        return new RequestRoutes(catalog.answers(), longestAnswer()).routes();
+    }
+
     /** What browsers and WebSockets need beside these. */
     List<Route> doors() {
         return List.of(
@@ -190,9 +194,13 @@ final class SqlRoutes {
         return runner;
     }
 
+    private Duration longestAnswer() {
+        return runner.settings().timeLimit().plus(LATER);
+    }
+
     /** Gives the request the time limit of SQL instead of the API's, and returns how long its answer can take. */
     Duration extendTimeout(HttpRequest http) {
-        Duration longest = runner.settings().timeLimit().plus(LATER);
+        Duration longest = longestAnswer();
         http.getHeader(TimeoutAccess.class)
                 .ifPresent(header -> header.timeoutAccess()
                         .update(

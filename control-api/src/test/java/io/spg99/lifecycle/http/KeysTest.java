@@ -75,6 +75,7 @@ class KeysTest {
                 .replace("{operation}", "1")
                 .replace("{client}", "1")
                 .replace("{job}", "1")
+                .replace("{request}", "1")
                 .replace("{query}", "1");
     }
 

@@ -141,6 +141,26 @@ class ConsoleDataIT {
         awaitValue("0", writers);
         holder.getConnection().commit();
         assertEquals("(0,old)", tabs.sql("SELECT string_agg(held::text, '') FROM held"));
+        browser.see(".message", "Cancelled");
+        assertFalse(browser.shows(".message", "outcome is unknown"));
+    }
+
+    @Test
+    void givenAChangeThatHasCommitted_whenCancelComesBeforeItsAnswer_thenTheChangeIsReported() {
+        tabs.sql("CREATE TABLE raced (id int PRIMARY KEY); INSERT INTO raced VALUES (1)");
+        tabs.open("tables?table=raced");
+        browser.click(".grid button", "Delete: id = 1");
+        browser.run("""
+                const real = window.fetch;
+                window.fetch = async (url, options) => {
+                  window.fetch = real;
+                  await real(url, options);
+                  document.querySelector('dialog').close();
+                  await new Promise((_, fail) => options.signal.addEventListener('abort', fail));
+                };
+                document.querySelector('dialog form').requestSubmit();""");
+        browser.see(".message", "too late to cancel");
+        assertEquals("0", tabs.sql("SELECT count(*) FROM raced"));
     }
 
     @Test

@@ -1,0 +1,38 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.KeptAnswers;
+import io.spg99.lifecycle.catalog.KeptAnswers.Begun;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * Tells a caller what has become of its own earlier request. A repetition of that request would tell it too, but would
+ * run a request that the caller has cancelled.
+ *
+ * @param longest how long a request can take
+ */
+record RequestRoutes(KeptAnswers answers, Duration longest) {
+
+    List<Route> routes() {
+        return List.of(Route.get("/v2/keys/current/requests/{request}", this::show));
+    }
+
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
+        return answers.find(request.key(), request.path("request"), longest)
+                .thenApply(found -> Responses.ok(describe(found)));
+    }
+
+    private static Map<String, Object> describe(Optional<Begun> found) {
+        if (found.isEmpty()) {
+            return Map.of("state", "none");
+        }
+        if (found.get() instanceof Begun.Answered answered) {
+            return Map.of("state", "answered", "status", answered.status());
+        }
+        return Map.of("state", found.get() instanceof Begun.Running ? "running" : "unanswered");
+    }
+}

@@ -97,6 +97,15 @@ test('a header can have numbers, if they are years or the names of the columns',
   assert.deepEqual([line('north;2025;7\nsouth;10;11\n'), line('north,2025\r\nsouth,2026\r\n'), line('id,1\r\n5,6\r\n')], [0, 0, 1]);
 });
 
+test('the numbered columns of an export are its header, also for a new table', () => {
+  const sheet = (text, names = []) => findSheet(text, names, true);
+  for (const text of ['region,1,2\r\nnorth,10,11\r\n', '0,1,2\r\n5,6,7\r\n']) {
+    assert.deepEqual([sheet(text).headerLine, sheet(text).isExport], [1, true], text);
+  }
+  const data = [sheet('north,1,2\r\nsouth,1,2\r\n'), sheet('north,1\r\nsouth,2\r\n'), sheet('north,1,2\r\nsouth,5,6\r\n', ['name', 'a', 'b'])];
+  assert.deepEqual(data.map(({ headerLine }) => headerLine), [0, 0, 0]);
+});
+
 test('what is ambiguous or broken is refused with its place', async () => {
   await assert.rejects(read('a;b\nx;1,234\n'), { word: 'csv_which_number', parts: { line: 2, column: 'b', value: '1,234' } });
   assert.match((await read('a;b\nx;1,234\n', { number: 'comma' })).csv, /"1\.234"/);

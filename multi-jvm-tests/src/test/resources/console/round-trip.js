@@ -211,3 +211,12 @@ test('a label cannot end its comment, and names only one import', async () => {
   await assert.rejects(send(label), { status: 409 });
   assert.deepEqual(await run('TABLE labelled'), [['1']]);
 });
+
+test('an export whose header the user has to point out is still read as an export', async () => {
+  const job = new ImportJob(DATABASE, undefined);
+  job.read(() => job.open(new File(["region,10,20\r\n'=north,5,6\r\n,,\r\n"], 'file.csv')));
+  await job.reading;
+  job.read(() => job.setHeaderLine(1));
+  await job.reading;
+  assert.equal(await job.prepared.body.text(), '"region","10","20"\n"=north","5","6"\n,,\n');
+});

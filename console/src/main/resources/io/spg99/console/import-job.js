@@ -140,6 +140,11 @@ export class ImportJob {
     this.sheet = { text, delimiter, headerLine: findHeader(text, delimiter, this.columnNames()) };
   }
 
+  /** @param {number} headerLine */
+  setHeaderLine(headerLine) {
+    this.sheet = { ...this.sheet, headerLine, isExport: headerLine === 1 && this.sheet.mayBeExport };
+  }
+
   columnNames() {
     return this.table?.columns.map(({ name }) => name) ?? [];
   }

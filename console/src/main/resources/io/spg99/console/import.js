@@ -81,10 +81,7 @@ function optionsView(job, schemas) {
   const delimiters = [...new Set([...DELIMITERS, job.sheet.delimiter])].map((one) => [one, one === '\t' ? t('csv_tab') : one]);
   const numbers = Object.entries({ '': t('csv_as_found'), point: '1,234.5', comma: '1 234,5' });
   const dates = Object.entries({ '': t('csv_as_found'), dmy: t('csv_dmy'), mdy: t('csv_mdy'), ymd: t('csv_ymd') });
-  const setHeader = (/** @type {Event} */ event) =>
-    job.read(() => {
-      job.sheet.headerLine = Number(typedValue(event));
-    });
+  const setHeader = (/** @type {Event} */ event) => job.read(() => job.setHeaderLine(Number(typedValue(event))));
   const setName = (/** @type {Event} */ event) => {
     job.tableName = typedValue(event);
   };

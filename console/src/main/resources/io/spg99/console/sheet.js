@@ -12,6 +12,7 @@ import { DELIMITERS, findDelimiter, sample } from './spreadsheet.js';
  * @property {string} delimiter
  * @property {number} headerLine 0 if the file begins with data
  * @property {boolean} [isExport] whether it is written exactly as an export is, so that each space and each empty row counts
+ * @property {boolean} [mayBeExport] whether it is one if its first line is the header
  */
 
 /** @param {string} name */
@@ -33,12 +34,12 @@ export function findSheet(text, names, isPlainUtf8) {
     found.every(({ cells }) => cells.length === header.length) &&
     text.startsWith(found.map(({ cells }) => `${cells.map(withQuotes).join(',')}\r\n`).join(''));
   if (isWrittenAlike && header.every((cell) => names.includes(withoutApostrophe(cell ?? '')))) {
-    return { text, delimiter: ',', headerLine: 1, isExport: true };
+    return { text, delimiter: ',', headerLine: 1, isExport: true, mayBeExport: true };
   }
   // An export leaves bars and spaces without quotes, so a|b and "a, b" look like one.
   if (isWrittenAlike && !(header.length === 1 ? header[0]?.includes('|') : isPadded(header))) {
-    const hasNames = findHeader(text, ',', names) === 1 || differsFromData(found, () => true);
-    return { text, delimiter: ',', headerLine: hasNames ? 1 : 0, isExport: hasNames };
+    const hasNames = findHeader(text, ',', names) === 1 || differsFromData(found, () => true) || (names.length === 0 && numbersColumns(found));
+    return { text, delimiter: ',', headerLine: hasNames ? 1 : 0, isExport: hasNames, mayBeExport: true };
   }
   const splitsNames = (/** @type {string} */ one) =>
     sample(text, one).some(({ cells }) => cells.length > 1 && cells.every((cell) => names.some((name) => loosely(name) === loosely(cell ?? ''))));
@@ -66,6 +67,13 @@ function differsFromData([first, ...below], counts) {
     const kinds = below.flatMap(({ cells }) => cells[i]?.trim() || []).map(kindOf);
     return kind && counts(kind) && kinds.length > 0 && !kinds.includes(kind);
   });
+}
+
+/** Whether the numbers of the first record count from 0 or 1, as in region,1,2, and no other record repeats them. @param {CsvRecord[]} found */
+function numbersColumns(found) {
+  const [first, ...below] = found.map(({ cells }) => cells.filter(looksLikeData));
+  const start = first[0] === '0' ? 0 : 1;
+  return first.length > 1 && first.every((cell, i) => cell === String(start + i)) && !below.some((numbers) => String(numbers) === String(first));
 }
 
 /**

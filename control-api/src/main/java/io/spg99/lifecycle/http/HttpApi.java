@@ -265,6 +265,10 @@ public final class HttpApi {
                                 ? "this path has no parameters"
                                 : "valid parameters are " + String.join(", ", route.query())));
             }
+            // PostgreSQL refuses this character, which would be reported as a failure of the catalog.
+            if (parameter.second().indexOf(0) >= 0) {
+                throw ApiError.parameter(name, "must not contain a NUL character");
+            }
             if (query.put(name, parameter.second()) != null) {
                 throw ApiError.parameter(name, "is given twice");
             }

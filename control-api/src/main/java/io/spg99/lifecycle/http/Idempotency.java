@@ -18,7 +18,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 record Idempotency(KeptAnswers answers) {
 
     static final String HEADER = "Idempotency-Key";
-    private static final Pattern VALID = Pattern.compile("[!-~]{1,255}");
+    static final Pattern VALID = Pattern.compile("[!-~]{1,255}");
 
     CompletionStage<HttpResponse> once(ApiRequest request, Supplier<CompletionStage<HttpResponse>> handler) {
         boolean deletes = request.http().method().equals(HttpMethods.DELETE);

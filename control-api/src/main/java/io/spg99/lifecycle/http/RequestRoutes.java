@@ -2,6 +2,8 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.KeptAnswers;
 import io.spg99.lifecycle.catalog.KeptAnswers.Begun;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +24,11 @@ record RequestRoutes(KeptAnswers answers, Duration longest) {
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
-        return answers.find(request.key(), request.path("request"), longest)
-                .thenApply(found -> Responses.ok(describe(found)));
+        String name = URLDecoder.decode(request.path("request").replace("+", "%2B"), StandardCharsets.UTF_8);
+        if (!Idempotency.VALID.matcher(name).matches()) {
+            throw ApiError.badField("request", "the name in the path must have 1 to 255 visible ASCII characters");
+        }
+        return answers.find(request.key(), name, longest).thenApply(found -> Responses.ok(describe(found)));
     }
 
     private static Map<String, Object> describe(Optional<Begun> found) {

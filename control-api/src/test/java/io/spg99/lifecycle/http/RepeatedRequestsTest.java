@@ -51,6 +51,27 @@ class RepeatedRequestsTest {
     }
 
     @Test
+    void givenAnIdempotencyKey_whenItsOutcomeIsAskedFor_thenOnlyTheSameApiKeyLearnsIt() {
+        String outcome = "/v2/keys/current/requests/a+b%2Fc%25";
+        assertEquals("none", API.get(outcome).text("state"));
+        API.send("POST", "/v2/tenants", "{\"name\":\"asked\"}", "Idempotency-Key", "a+b/c%");
+        assertEquals("answered", API.get(outcome).text("state"));
+        assertEquals(201, API.get(outcome).json().path("status").asInt());
+        TestApi other = API.with(API.post("/v2/keys", "{\"name\":\"other\"}").text("secret"));
+        assertEquals("none", other.get(outcome).text("state"));
+        assertEquals(400, API.get("/v2/keys/current/requests/%00").status());
+    }
+
+    @Test
+    void givenANulCharacterInAnyParameter_whenAsked_thenItIsRefusedInsteadOfBlamingTheCatalog() {
+        API.post("/v2/tenants", "{\"name\":\"nul\"}");
+        API.post("/v2/tenants/nul/dbs", "{\"name\":\"app\"}");
+        for (String query : List.of("role-sharing?role=a%00", "logs?search=a%00")) {
+            assertEquals(400, API.get("/v2/tenants/nul/dbs/app/" + query).status(), query);
+        }
+    }
+
+    @Test
     void givenAnAnswerThatMayPass_whenThePostComesAgain_thenItIsTriedAgain() {
         assertEquals(201, API.post("/v2/tenants", "{\"name\":\"slow\"}").status());
         String path = "/v2/tenants/slow/dbs";

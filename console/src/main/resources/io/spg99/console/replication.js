@@ -3,6 +3,7 @@
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf } from './api.js';
+import { access, certificateNote, plainUrl } from './connect.js';
 import { count, milliseconds, size } from './format.js';
 import { loadGroups, placementView } from './groups.js';
 import { profileText } from './profiles.js';
@@ -94,17 +95,19 @@ export class ReplicationPage {
   }
 
   /** @param {Database} database */
-  replicasView({ read_dsn: withoutPassword, replicas_running: running, replica_lag_seconds: lag }) {
+  replicasView({ name, read_dsn: withoutPassword, replicas_running: running, replica_lag_seconds: lag }) {
     if (!withoutPassword) {
       return nothing;
     }
-    const dsn = this.credentials?.read_dsn ?? withoutPassword;
+    const login = this.credentials && access(this.credentials, `${name}.read`, false);
+    const dsn = login ? plainUrl(login) : withoutPassword;
     const shown = this.credentials ? dsn.replace(this.credentials.pg_password, '••••••••') : dsn;
     return html`<dl class="figures">
         <div><dt>${t('replicas_running')}</dt><dd>${count(running)}</dd></div>
         ${lagView(lag)}
       </dl>
       <h3>${t('read_dsn')}</h3>
-      <div class="code"><pre tabindex="0">${shown}</pre>${copyButton(dsn)}</div>`;
+      <div class="code"><pre tabindex="0">${shown}</pre>${copyButton(dsn)}</div>
+      ${login?.ca ? html`<p class="hint">${certificateNote(login)}</p>` : nothing}`;
   }
 }

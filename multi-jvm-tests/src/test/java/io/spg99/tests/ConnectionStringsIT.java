@@ -163,6 +163,28 @@ class ConnectionStringsIT {
         }
     }
 
+    @Test
+    void theConsolesUrlOfTheReplicasConnects() throws Exception {
+        String name = "read_" + System.nanoTime();
+        String databases = "/v2/tenants/demo/dbs";
+        assertEquals(
+                201,
+                dev.api()
+                        .post(databases, "{\"name\":\"" + name + "\",\"replicas\":1}")
+                        .status());
+        try (ConsoleWindow console = new ConsoleWindow(dev)) {
+            Browser browser = console.browser();
+            console.open("databases/demo/" + name + "/replication");
+            browser.see("main pre", "••••••••");
+            String url = browser.text("main pre").replace("••••••••", dev.password());
+            assertTrue(url.contains(name + ".read?"), url);
+            assertEnvironmentConnects("DATABASE_URL='" + url + "'");
+            browser.see("main .hint", "On another machine, Node.js needs the CA");
+        } finally {
+            dev.api().delete(databases + "/" + name + "?force=true&purge=true");
+        }
+    }
+
     private void assertPastedTextsConnect(Browser browser) throws Exception {
         assertEquals("1", shell(pasted(browser, "psql") + " -Atc 'SELECT 1'"));
         assertEnvironmentConnects(pasted(browser, ".env"));

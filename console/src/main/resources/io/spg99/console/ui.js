@@ -111,7 +111,7 @@ export function messagesView() {
  * @param {boolean} [parts.wide]
  * @param {boolean} [parts.stoppable] the work stops at its signal, and throws the signal's reason once it knows that it has changed nothing
  * @param {() => string} [parts.unsaved] gives a warning, if any, that the first Escape shows instead of closing the dialog
- * @param {(form: FormData, cancelled: AbortSignal) => Promise<void>} [parts.work]
+ * @param {(form: FormData, cancelled: AbortSignal) => Promise<void>} [parts.work] its signal tells that the user has closed the dialog
  * @returns {() => void} draws it again; input in its form does that too
  */
 export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous, wide = false, stoppable, unsaved, work }) {
@@ -176,7 +176,7 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
     }
   });
   dialog.addEventListener('close', () => {
-    if (busy && stoppable) {
+    if (busy) {
       cancelled.abort();
     }
     dialog.remove();

@@ -18,11 +18,13 @@ export function askToUpgrade(database, version) {
   ask({
     title: t('upgrade_checking', names),
     dismiss: () => t('close'),
-    stoppable: true,
     view: () => (isChecking ? runningView(t('upgrade_check_hint'), undefined) : nothing),
-    work: async (_, cancelled) => {
-      const { obstacles, losses, affected = [] } = await check(path, version, cancelled).finally(() => (isChecking = false));
-      cancelled.throwIfAborted();
+    // The API cannot stop the trial of a check, so the dialog offers Close and then ignores the result.
+    work: async (_, closed) => {
+      const { obstacles, losses, affected = [] } = await check(path, version, closed).finally(() => (isChecking = false));
+      if (closed.aborted) {
+        return;
+      }
       if (obstacles.length > 0) {
         showObstacles(names, obstacles, [...losses, ...affected]);
       } else {
@@ -35,17 +37,14 @@ export function askToUpgrade(database, version) {
 /**
  * @param {string} path
  * @param {number} version
- * @param {AbortSignal} cancelled
+ * @param {AbortSignal} closed
  * @returns {Promise<{obstacles: string[], losses: Loss[], affected?: Loss[]}>}
  */
-async function check(path, version, cancelled) {
+async function check(path, version, closed) {
   let report;
   do {
-    report = await post(path, { postgres_version: version, check: true, trial_id: report?.trial_id }, undefined, cancelled).catch((error) => {
-      cancelled.throwIfAborted();
-      throw error;
-    });
-  } while (report.trial_id);
+    report = await post(path, { postgres_version: version, check: true, trial_id: report?.trial_id });
+  } while (report.trial_id && !closed.aborted);
   return report;
 }
 

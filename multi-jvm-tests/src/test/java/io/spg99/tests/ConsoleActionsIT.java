@@ -184,6 +184,42 @@ class ConsoleActionsIT {
     }
 
     @Test
+    void theCheckOfAnUpgradeOffersClose_becauseItsTrialGoesOn_andACancelledUpgradeIsNoFailure() {
+        console.open("keys");
+        // The answers are staged, because a platform with one version offers no upgrade.
+        browser.run("""
+                const real = window.fetch;
+                window.restoreFetch = () => window.fetch = real;
+                window.fetch = async (url, options) => {
+                  if (url.endsWith('/operations/staged')) return Response.json({state: 'cancelled'});
+                  if (!url.endsWith('/upgrade')) return real(url, options);
+                  if (!JSON.parse(options.body).check) return Response.json({operation_id: 'staged'});
+                  await new Promise(answer => window.answerCheck = answer);
+                  return Response.json({obstacles: [], losses: []});
+                };
+                window.upgrade = async name => {
+                  const page = document.querySelector('script[type=module]').src;
+                  (await import(new URL('upgrading.js', page))).askToUpgrade({tenant: 'staged', name, id: name}, 18);
+                };
+                upgrade('left');""");
+        try {
+            browser.see("dialog h2", "Checking whether left");
+            assertEquals("Close", browser.text("dialog footer button").strip());
+            browser.click("dialog footer button", "Close");
+            await().until(() ->
+                    browser.run("return !document.querySelector('dialog')").asBoolean());
+            browser.run("answerCheck(); upgrade('kept')");
+            browser.see("dialog h2", "Checking whether kept");
+            browser.run("answerCheck()");
+            browser.see("dialog h2", "Upgrade kept");
+            assertFalse(browser.shows("dialog h2", "left") || browser.shows(".message", "Cancelled."));
+            confirm("The upgrade was cancelled");
+        } finally {
+            browser.run("restoreFetch()");
+        }
+    }
+
+    @Test
     void enterOpensWhatWasTyped_alsoBeforeTheListHasCome() {
         List.of("a_find", "find").forEach(this::create);
         console.open("keys");

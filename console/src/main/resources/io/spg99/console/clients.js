@@ -43,7 +43,11 @@ function originView({ role, address, application_name, platform }) {
 }
 
 /** @param {AwakeCause} cause */
-function causeText({ reason, interval_seconds: seconds, platform }) {
+function causeText({ reason, interval_seconds: seconds, platform, application_name: application }) {
+  // The pauses between a user's clicks are no sign of an application that polls.
+  if (application === 'spg99_console' && reason === 'recent_statement') {
+    return t('awake_console');
+  }
   if (platform) {
     return t('awake_platform');
   }

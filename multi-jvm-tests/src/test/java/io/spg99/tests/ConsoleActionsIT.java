@@ -283,6 +283,15 @@ class ConsoleActionsIT {
     }
 
     @Test
+    void theConsolesOwnRequestsAreNotDescribedAsAnApplication() {
+        create("viewed");
+        open("viewed", "/roles");
+        browser.see(".roles", "");
+        open("viewed", "/clients");
+        browser.see(".awake", "used from the Console");
+    }
+
+    @Test
     void aJobIsCreatedPausedResumedAndDeleted() {
         create("planned");
         sql("planned", "SELECT 1");

@@ -32,6 +32,9 @@ const PAGE_SIZE = 100;
 /** These fields carry SQL, whose commands the entry names. */
 const CARRIERS = ['query', 'queries', 'script', 'params'];
 
+/** These fields say nothing about what was done. */
+const INCIDENTAL = ['id', 'limit', 'offset', 'link'];
+
 const HEADINGS = ['audit_action', 'audit_object', 'api_key', 'audit_origin', 'audit_result', 'when'];
 
 export class AuditPage {
@@ -148,7 +151,7 @@ function details({ changes, fields }) {
   return [
     ...changes.map(({ setting, from, to }) => `${hasText(setting) ? t(setting) : readable(setting)}: ${from} → ${to}`),
     ...fields
-      .filter(({ name }) => name !== 'id' && !CARRIERS.includes(name) && !changes.some(({ setting }) => setting === name))
+      .filter(({ name }) => !INCIDENTAL.includes(name) && !CARRIERS.includes(name) && !changes.some(({ setting }) => setting === name))
       .map(({ name, value }) => (value === null ? readable(name) : `${readable(name)}: ${value}`)),
   ];
 }

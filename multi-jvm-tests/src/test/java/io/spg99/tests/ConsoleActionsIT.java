@@ -345,7 +345,10 @@ class ConsoleActionsIT {
         sql("audited", "CREATE TABLE item (id int)");
         sql("audited", "WITH gone AS (DELETE FROM item RETURNING 1) SELECT count(*) FROM gone");
         api.get(DATABASES + "/audited/credentials");
+        api.get(DATABASES + "/audited/jobs?offset=0");
         console.open("audit");
+        browser.see(".audit td", "Read the scheduled jobs");
+        assertFalse(browser.shows(".audit td small", "offset"));
         browser.see(".audit td", "Read a database’s password");
         browser.see(".audit td", "Commands: DELETE");
     }

@@ -106,3 +106,8 @@ test('a reading that is no longer wanted ends early', async () => {
   const sheet = { text: `n\n${'1\n'.repeat(25_000)}`, delimiter: ',', headerLine: 1 };
   await assert.rejects(survey(sheet, undefined, AbortSignal.abort()), { name: 'AbortError' });
 });
+
+test('infinity and a date before Christ fit a table that exists, whoever has written the file', async () => {
+  const rows = ['amount,day', '1,2026-01-02', '2,2026-01-03', '3,2026-01-04', '-Infinity,infinity', 'NaN,0044-03-15 BC'];
+  assert.deepEqual((await read(rows, [], ['numeric', 'date'])).named, ['6 of 1: amount=NaN'], 'many programs write NaN for a missing value');
+});

@@ -18,7 +18,7 @@ import { t } from './words.js';
 /** @typedef {import('./values.js').Target} Target */
 
 /** The browser holds the file and its text in memory. */
-export const MAX_FILE_BYTES = 200_000_000;
+export const MAX_FILE_BYTES = 200 * 2 ** 20;
 
 /** The types of a new table's columns, with their categories. @type {Record<string, string>} */
 export const TYPES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D', timestamptz: 'D', uuid: 'U', jsonb: 'U' };

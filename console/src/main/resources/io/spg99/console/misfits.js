@@ -21,8 +21,11 @@ import { contentOf } from './cells.js';
 
 const TOTAL = /^(?:(?:grand |sub-?)?totals?|sum|итого?|общий итог|всего|сумма)(?:$|[:\s])/i;
 
+/** In other files, NaN often marks a missing value, and an apostrophe is not removed. */
+const SPECIAL_IN_EXPORT = /^(?:NaN|'-[Ii]nfinity)$/;
+
 /** Values that PostgreSQL writes and reads, but a spreadsheet does not. */
-const SPECIAL = /^(?:NaN|(?:'?-)?[Ii]nfinity|\d{4,}-\d\d-\d\d(?: [-+\d:.]+)?(?: BC)|\d{5,}-\d\d-\d\d.*|.*:\d\d[-+]\d\d:\d\d:\d\d)$/;
+const SPECIAL = /^(?:-?[Ii]nfinity|\d{4,}-\d\d-\d\d(?: [-+\d:.]+)?(?: BC)|\d{5,}-\d\d-\d\d.*|.*:\d\d[-+]\d\d:\d\d:\d\d)$/;
 
 /** Whether its first value is the label of a total. @param {CsvRecord} record */
 export function isTotal({ cells }) {
@@ -62,7 +65,7 @@ export function findMisfits({ columns, total, isExport }, kinds, mayInfer) {
     for (const found of [...fit.values.values(), ...(fit.others ? [fit.others] : [])]) {
       const { value, first, lines, count, hash } = found;
       const isRest = found === fit.others;
-      if (isExport && !mayInfer && !isRest && SPECIAL.test(value)) {
+      if (!mayInfer && !isRest && (SPECIAL.test(value) || (isExport && SPECIAL_IN_EXPORT.test(value)))) {
         continue;
       }
       const id = `${lines} ${count} ${hash} ${isRest ? column : ''}`;

@@ -15,6 +15,9 @@ const MAX_NAME_BYTES = 63;
 /** A role that owns the database chooses its search path, and could otherwise have its own functions run. */
 const BUILT_IN_PATH = { query: ownStatement('SET LOCAL search_path = pg_catalog, pg_temp') };
 
+/** A change of a role or a job has no Cancel. While it waits, it would also keep the locks that it has taken, such as those of a role's tables. */
+const SHORT_WAITS = { query: ownStatement(`SET LOCAL lock_timeout = '5s'`) };
+
 /** pg_catalog stays first, because pg_get_viewdef runs a query of its own. */
 const USUAL_PATH = {
   query: ownStatement(`SELECT set_config(name, concat_ws(', ', 'pg_catalog', nullif(reset_val, '')), true) FROM pg_settings WHERE name = 'search_path'`),
@@ -43,7 +46,7 @@ export async function readCatalog(path, queries, signal) {
  * @param {Statement[]} queries
  */
 export function administer(path, queries) {
-  return transact(path, [BUILT_IN_PATH, ...queries]);
+  return transact(path, [BUILT_IN_PATH, SHORT_WAITS, ...queries]);
 }
 
 /**

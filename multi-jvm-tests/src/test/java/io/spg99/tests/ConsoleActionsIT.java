@@ -322,6 +322,22 @@ class ConsoleActionsIT {
     }
 
     @Test
+    void aPauseThatWaitsForALockFails_insteadOfTakingEffectLater() throws SQLException {
+        create("held");
+        sql("held", "CREATE EXTENSION pg_cron; SELECT cron.schedule('nightly', '0 3 * * *', 'SELECT 1')");
+        open("held", "/jobs");
+        browser.see("button", "Pause: nightly");
+        try (Connection connection = asOwner("held");
+                Statement statement = connection.createStatement()) {
+            connection.setAutoCommit(false);
+            statement.execute("SELECT cron.alter_job(jobid, active := true) FROM cron.job");
+            browser.click("button", "Pause: nightly");
+            browser.see(".message", "holds a lock");
+        }
+        assertEquals("1", sql("held", "SELECT count(*) FROM cron.job WHERE active"));
+    }
+
+    @Test
     void aRestoreAnnouncesThatJobsGoOff_andOffersToTurnThemOn() {
         create("undone");
         sql(

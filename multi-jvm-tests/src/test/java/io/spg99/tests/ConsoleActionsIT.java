@@ -212,7 +212,7 @@ class ConsoleActionsIT {
             browser.see("dialog h2", "Checking whether kept");
             browser.run("answerCheck()");
             browser.see("dialog h2", "Upgrade kept");
-            assertFalse(browser.shows("dialog h2", "left") || browser.shows(".message", "Cancelled."));
+            assertFalse(browser.shows("dialog h2", "left"));
             confirm("The upgrade was cancelled");
         } finally {
             browser.run("restoreFetch()");

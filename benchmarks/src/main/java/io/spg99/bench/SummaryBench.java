@@ -3,19 +3,18 @@ package io.spg99.bench;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.BuildVersion;
 import io.spg99.tests.process.JavaProcess;
+import io.spg99.tests.process.LimitedRun;
 import io.spg99.tests.process.MeasuredBuild;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -28,8 +27,8 @@ import picocli.CommandLine.Option;
         description = "The headline figures as a Markdown table, in up to 30 minutes. Needs an added PostgreSQL build.")
 final class SummaryBench extends Benchmark {
 
-    /** This limit only ends a benchmark that hangs. */
-    private static final int ROW_LIMIT_MINUTES = 15;
+    /** These limits only end a benchmark that hangs. */
+    private static final LimitedRun ROW = new LimitedRun(Duration.ofMinutes(15), Duration.ofMinutes(1));
 
     private static final String FAILURE = "spg99: failed: the benchmark failed: ";
 
@@ -97,19 +96,14 @@ final class SummaryBench extends Benchmark {
         // The figures are read with a decimal point.
         Process process = JavaProcess.start(
                 List.of("-Duser.language=en", "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir")), command);
-        CompletableFuture<Boolean> hangs = process.onExit()
-                .thenApply(ended -> false)
-                .completeOnTimeout(true, ROW_LIMIT_MINUTES, TimeUnit.MINUTES)
-                .thenApply(late -> late && process.toHandle().destroy());
-        String output;
-        try (BufferedReader lines = process.inputReader()) {
-            output = lines.lines().peek(System.err::println).collect(Collectors.joining("\n"));
-        }
-        int status = process.waitFor();
+        Optional<LimitedRun.Ended> ended = ROW.await(process, System.err::println);
         System.err.printf("# it took %.0f s%n", (System.nanoTime() - began) / 1e9);
-        if (hangs.join()) {
-            throw new IOException("the benchmark did not end within " + ROW_LIMIT_MINUTES + " minutes");
+        if (ended.isEmpty()) {
+            throw new IOException(
+                    "the benchmark did not end within " + ROW.limit().toMinutes() + " minutes");
         }
+        int status = ended.get().status();
+        String output = ended.get().output();
         if (status != 0) {
             throw new IOException(output.lines()
                     .filter(line -> line.startsWith("spg99: "))

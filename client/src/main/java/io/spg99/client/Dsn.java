@@ -296,8 +296,8 @@ record Dsn(
 
     /**
      * Returns a shell script that executes {@code program}, with the password in the environment and in no argument.
-     * The launcher runs it in its own process, so no JVM stays alive during a session and Ctrl-C reaches only the
-     * program.
+     * The launcher runs it, so no JVM stays alive during a session and Ctrl-C reaches only the program. The launcher
+     * can name programs that prepare the process in {@code spg99_wrappers}.
      */
     String script(String program, List<String> arguments) {
         Stream<String> checked = ca.map(
@@ -307,7 +307,7 @@ record Dsn(
                 .map(pair -> "export " + quoted(pair) + "\n")
                 .collect(Collectors.joining());
         // These two variables would override the host.
-        return SCRIPT + "unset PGHOSTADDR PGSERVICE\n" + environment + "exec "
+        return SCRIPT + "unset PGHOSTADDR PGSERVICE\n" + environment + "exec ${spg99_wrappers-} "
                 + Stream.concat(Stream.of(program), arguments.stream())
                         .map(Dsn::quoted)
                         .collect(Collectors.joining(" "))

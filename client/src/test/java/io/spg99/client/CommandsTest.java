@@ -582,7 +582,7 @@ class CommandsTest {
                         "x y")
                 .out();
         String last = script.lines().toList().getLast();
-        assertEquals("exec 'psql' '-c' 'SELECT '\\''it'\\'''\\''s'\\''' '-o' 'x y'", last);
+        assertEquals("exec ${spg99_wrappers-} 'psql' '-c' 'SELECT '\\''it'\\'''\\''s'\\''' '-o' 'x y'", last);
         assertTrue(script.contains("export 'PGPASSWORD=geheim'\n"), script);
     }
 

@@ -45,14 +45,17 @@ class LauncherTest {
             "grep",
             "head",
             "mkdir",
+            "mkfifo",
             "mktemp",
             "mv",
             "readlink",
             "rm",
             "sed",
+            "setpriv",
             "sh",
             "sleep",
-            "tee");
+            "tee",
+            "true");
 
     @TempDir
     Path machine;
@@ -522,6 +525,94 @@ class LauncherTest {
             assertEquals("up", lines.readLine());
             assertTrue(Program.succeeds("kill", "-" + signal, String.valueOf(process.pid())));
             assertEquals("told", lines.readLine());
+        }
+        assertTrue(process.waitFor(30, TimeUnit.SECONDS));
+        return process.exitValue();
+    }
+
+    /** Makes the client answer as it does for {@code spg99 psql}, with a program that does this work. */
+    private void connectedProgram(String work) throws IOException {
+        unpack();
+        Path program = program(machine.resolve("connected"), "#!/bin/sh\n" + work);
+        program(jre("usr/lib/jvm/jre-25", 25).resolve("bin/java"), """
+                #!/bin/sh
+                echo '# spg99 runs this'
+                echo 'exec ${spg99_wrappers-} %s'
+                """.formatted(program));
+    }
+
+    private Outcome runInShell(String line) throws Exception {
+        Path spg99 = launcher;
+        launcher = program(machine.resolve("line"), "#!/bin/sh\ncd '%s'\n%s\n".formatted(machine, line));
+        try {
+            return run(spg99.toString());
+        } finally {
+            launcher = spg99;
+        }
+    }
+
+    @Test
+    void givenAProgramThatIgnoresAFullOutput_whenItHasDoneAllItsWork_thenTheCommandFails() throws Exception {
+        connectedProgram("""
+                /usr/bin/head -c 200000 /dev/zero 2>/dev/null
+                [ $? != 141 ] || exit 141
+                exit "$CODE"
+                """);
+        for (String command : List.of("psql a/b", "pgbench a/b", "pg_dump a/b --version")) {
+            Outcome outcome = runInShell("CODE=0 \"$1\" %s >/dev/full".formatted(command));
+
+            assertEquals(1, outcome.exitCode(), command + outcome);
+            assertEquals("spg99: cannot write the output", outcome.output().getLast());
+        }
+        assertEquals(3, runInShell("CODE=3 \"$1\" psql a/b >/dev/full").exitCode());
+    }
+
+    @Test
+    void givenAFileForOutputAndErrors_thenTheProgramKeepsItsInputItsOrderAndItsExitCode() throws Exception {
+        connectedProgram("read -r line 2>/dev/null; echo $line; echo two >&2; echo three; exit 3");
+
+        assertEquals(new Outcome(3, List.of()), runInShell("echo one | \"$1\" psql a/b >out 2>&1"));
+        assertEquals("one\ntwo\nthree\n", Files.readString(machine.resolve("out")));
+        assertEquals(new Outcome(3, List.of("two")), runInShell("\"$1\" psql a/b >out <&-"));
+    }
+
+    @Test
+    void givenAPipeOrTheFileOfADump_thenTheProgramReplacesTheLauncher() throws Exception {
+        connectedProgram("echo $$ >&2");
+        for (String command : List.of("psql a/b", "psql a/b >/dev/null", "pg_dump a/b -Fc >out")) {
+            List<String> ids = runInShell("echo $$; exec \"$1\" " + command).output();
+
+            assertEquals(List.of(ids.getFirst(), ids.getFirst()), ids, command);
+        }
+    }
+
+    @Test
+    void givenAFileForTheOutput_whenTheLauncherGetsASignal_thenTheProgramGetsIt() throws Exception {
+        connectedProgram("""
+                trap 'kill $!; echo cancelled; exit 3' INT
+                sleep 60 >/dev/null 2>&1 &
+                echo $! $$ >&2
+                wait
+                """);
+        assertEquals(3, signalProgram("INT"));
+        assertEquals("cancelled\n", Files.readString(machine.resolve("out")));
+        assertEquals(143, signalProgram("TERM"));
+        assertEquals(137, signalProgram("KILL"));
+    }
+
+    private int signalProgram(String signal) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("env", "--default-signal=INT", launcher.toString(), "psql", "a/b")
+                .redirectOutput(machine.resolve("out").toFile());
+        builder.environment().clear();
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        try (BufferedReader errors = process.errorReader()) {
+            List<ProcessHandle> sleepAndProgram = Stream.of(errors.readLine().split(" ", -1))
+                    .map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow())
+                    .toList();
+            assertTrue(Program.succeeds("kill", "-" + signal, String.valueOf(process.pid())));
+            sleepAndProgram.getLast().onExit().get(30, TimeUnit.SECONDS);
+            sleepAndProgram.getFirst().destroy();
         }
         assertTrue(process.waitFor(30, TimeUnit.SECONDS));
         return process.exitValue();

@@ -168,10 +168,11 @@ public record Sources(Catalog catalog, Histories histories) {
 
     /** Returns the moment as answers and the event log show it. */
     public static Operation.From shown(Source source, Moment moment) {
-        return new Operation.From(
-                source.databaseName(),
-                source.at(),
-                moment.lsn().or(source::pointLsn).map(Lsn::toString));
+        Optional<Lsn> lsn = moment.lsn()
+                .or(source::pointLsn)
+                // During a migration, forNewBranch chooses an LSN that the request has not named.
+                .or(() -> source.at().isEmpty() ? Optional.of(source.limit()) : Optional.empty());
+        return new Operation.From(source.databaseName(), source.at(), lsn.map(Lsn::toString));
     }
 
     private static Refused outside(DatabaseView database, Moment moment, String field, HistoryReply.Outside window) {

@@ -49,6 +49,7 @@ record CommandLine(List<Command> commands) {
 
     /** The launcher passes a command of the server program to the client only for its help. */
     private void printServerHelp(List<String> words, Caller caller) throws IOException {
+        expandLs(words);
         Command command = find(words).orElseThrow();
         List<String> rest = words.subList(command.name().split(" ").length, words.size());
         if (!rest.isEmpty()
@@ -60,7 +61,7 @@ record CommandLine(List<Command> commands) {
     }
 
     /** A group such as {@code nodes} is itself the command that lists. */
-    private void expandLs(List<String> words) {
+    void expandLs(List<String> words) {
         if (words.size() < 2 || !List.of("ls", "list").contains(words.get(1))) {
             return;
         }
@@ -87,6 +88,12 @@ record CommandLine(List<Command> commands) {
     /** A word such as the one of {@code db psql} can also be a command by itself. */
     private Failure unknownVerb(String group, String verb) {
         List<String> verbs = verbs(group);
+        List<String> inGroup = Guesses.commands(verb).stream()
+                .filter(name -> name.startsWith(group + " "))
+                .toList();
+        if (!inGroup.isEmpty()) {
+            return unknownCommand(group + " " + verb, inGroup, "");
+        }
         List<String> meant = Guesses.verbs(verb).stream()
                 .filter(verbs::contains)
                 .findFirst()

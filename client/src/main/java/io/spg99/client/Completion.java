@@ -79,13 +79,26 @@ final class Completion {
         return Command.of(ASK, "WORD [ARGS...]", "", call -> {
             List<String> words = Stream.concat(Stream.of(call.argument(0)), call.otherArguments().stream())
                     .toList();
-            String last = words.getLast();
-            candidates(words.subList(0, words.size() - 1), last, call)
-                    .filter(word -> word.startsWith(last))
+            matches(words.subList(0, words.size() - 1), words.getLast(), call)
                     .distinct()
                     .sorted()
                     .forEach(call.caller().out()::println);
         });
+    }
+
+    /** Bash passes {@code --state=ready} as three words, and the other shells pass it as one. */
+    private static Stream<String> matches(List<String> typed, String last, Call call) {
+        List<String> before = typed.stream().filter(word -> !word.equals("=")).toList();
+        if (last.equals("=")) {
+            return candidates(before, "", call);
+        }
+        int equals = last.indexOf('=');
+        if (last.startsWith("--") && equals > 0) {
+            String option = last.substring(0, equals);
+            return matches(Stream.concat(before.stream(), Stream.of(option)).toList(), last.substring(equals + 1), call)
+                    .map(value -> option + "=" + value);
+        }
+        return candidates(before, last, call).filter(word -> word.startsWith(last));
     }
 
     private static Stream<String> candidates(List<String> typed, String last, Call call) {
@@ -96,7 +109,9 @@ final class Completion {
         }
         boolean isServers = !before.isEmpty() && ServerHelp.has(before.getFirst());
         List<Command> commands = isServers ? ServerHelp.commands() : Main.commands();
-        Optional<Command> found = new CommandLine(commands).find(before);
+        CommandLine line = new CommandLine(commands);
+        line.expandLs(before);
+        Optional<Command> found = line.find(before);
         if (found.isEmpty() && !before.isEmpty()) {
             return names(commands, before);
         }
@@ -122,8 +137,9 @@ final class Completion {
             }
         }
         if (last.startsWith("-")) {
-            return (isServers ? command.options().stream() : command.allOptions())
+            Stream<String> options = (isServers ? command.options().stream() : command.allOptions())
                     .flatMap(option -> option.names().stream());
+            return isServers ? options : Stream.concat(options, Stream.of(Command.JSON));
         }
         // A command such as 'nodes' is also a group.
         Stream<String> verbs = names(commands, before);

@@ -12,6 +12,7 @@ final class Guesses {
             Map.entry("databases", List.of("db list")),
             Map.entry("dbs", List.of("db list")),
             Map.entry("ls", List.of("db list")),
+            Map.entry("branch", List.of("db branch", "db history")),
             Map.entry("branches", List.of("db history", "db branch")),
             Map.entry("project", List.of("tenant")),
             Map.entry("projects", List.of("tenant list")),

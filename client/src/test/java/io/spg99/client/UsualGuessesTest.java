@@ -48,6 +48,7 @@ class UsualGuessesTest {
             --json db list                 | db list -o json
             db list --tenant acme          | db list acme
             nodes list --help              | nodes --help
+            postgres ls --help             | postgres list --help
             help dev                       | dev --data x -h
             db set acme/shop --min-size L1 | db set acme/shop --min-profile L1
             """)
@@ -59,6 +60,8 @@ class UsualGuessesTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             databases                | did you mean 'spg99 db list'?
             branches                 | did you mean 'spg99 db history' or 'spg99 db branch'?
+            db branches a/b          | did you mean 'spg99 db history' or 'spg99 db branch'?
+            branch list              | did you mean 'spg99 db branch' or 'spg99 db history'?
             connection-string a/b    | did you mean 'spg99 dsn'?
             roles                    | did you mean 'spg99 psql TENANT/DB
             db rm a/b                | did you mean 'spg99 db delete'?
@@ -110,6 +113,13 @@ class UsualGuessesTest {
             -o json db scale --timeout 5s a/b L2    | L2
             -o y                                    | yaml
             operations c                            | cancel
+            db ls ac                                | acme
+            db ls --wi                              | --wide
+            db list --js                            | --json
+            db list --state=as                      | --state=asleep
+            db list --state = as                    | asleep
+            db list --output =                      | json table yaml
+            db scale --timeout = 5s acme/s          | acme/shop
             top --sort d                            | disk
             """)
     void aWordIsCompleted(String typed, String words) {

@@ -60,11 +60,23 @@ public final class Main {
      */
     public static int run(CommandLine commands, List<String> words, CheckedOutput out) {
         commands.setOut(new PrintWriter(out, true, out.charset()));
-        int exitCode = commands.execute(words.toArray(String[]::new));
+        int exitCode = commands.execute(withListForLs(commands, words));
         commands.getOut().flush();
         Optional<String> lost = out.failure();
         lost.ifPresent(reason -> commands.getErr().println("spg99: " + reason));
         return lost.isPresent() && exitCode == 0 ? 1 : exitCode;
+    }
+
+    /** An alias of picocli would also appear in the help and among the suggestions. */
+    private static String[] withListForLs(CommandLine commands, List<String> words) {
+        String[] all = words.toArray(String[]::new);
+        if (all.length > 1 && all[1].equals("ls")) {
+            CommandLine group = commands.getSubcommands().get(all[0]);
+            if (group != null && group.getSubcommands().containsKey("list")) {
+                all[1] = "list";
+            }
+        }
+        return all;
     }
 
     /** Returns all commands of the server program, including those that other jars on the class path provide. */

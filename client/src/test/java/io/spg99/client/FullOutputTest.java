@@ -60,7 +60,7 @@ class FullOutputTest {
             Map.entry("db scale", "acme/shop L2"),
             Map.entry("each", "acme/* --dry-run -- true"));
 
-    /** These print only after work in a real PostgreSQL, so only their help is run. */
+    /** These print only after work in a real PostgreSQL, so ExportIT and FollowIT run them. Here only their help runs. */
     private static final Set<String> NEED_POSTGRES = Set.of("db import", "db export", "db cutover");
 
     @TempDir

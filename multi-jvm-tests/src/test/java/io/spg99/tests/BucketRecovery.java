@@ -1,6 +1,7 @@
 package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.tests.process.ApiClient;
@@ -18,7 +19,11 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** Runs {@code spg99 backup keys} and {@code spg99 recover} on a {@code dev} platform, whose keys go beside it. */
-public record BucketRecovery(Path data, Map<String, String> environment) {
+public record BucketRecovery(Path data, Map<String, String> environment, List<String> wrapper) {
+
+    public BucketRecovery(Path data, Map<String, String> environment) {
+        this(data, environment, List.of());
+    }
 
     BucketRecovery(Path data) {
         this(data, Map.of());
@@ -42,12 +47,26 @@ public record BucketRecovery(Path data, Map<String, String> environment) {
         List<String> words = new ArrayList<>(command);
         words.addAll(List.of("--data", data.toString()));
         words.addAll(List.of(options));
-        return JavaProcess.start(List.of(), environment, List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"), words);
+        return JavaProcess.start(wrapper, environment, List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"), words);
     }
 
     public void backUpKeys() throws IOException, InterruptedException {
         Files.writeString(passphrase(), "correct horse battery staple\n");
         succeed(start(List.of("backup", "keys", keys().toString())));
+    }
+
+    /** Runs the commands that read a platform with an output that is full. The keys must have been saved. */
+    void assertEachFailsWithAFullOutput() throws IOException, InterruptedException {
+        BucketRecovery full =
+                new BucketRecovery(data, environment, List.of("sh", "-c", "exec \"$@\" >/dev/full", "sh"));
+        Path keys = data.resolveSibling("unseen.keys");
+        Exit.of(full.start(List.of("backup", "keys", keys.toString()))).assertLostOutput();
+        Exit.of(full.startCopy(data.resolveSibling("unseen"), "--wait", "0")).assertLostOutput();
+        Exit.of(full.startRecover("--check")).assertLostOutput();
+        // This machine may also have a problem for it to report.
+        Exit doctor = Exit.of(full.startOnData(List.of("doctor", "--http-port", "0", "--gateway-port", "0")));
+        assertEquals(1, doctor.code(), doctor.output());
+        assertTrue(doctor.output().contains("spg99: cannot write the output: "), doctor.output());
     }
 
     Process startRecover(String... options) throws IOException {

@@ -63,13 +63,27 @@ public final class Cli {
     }
 
     public Running start(Map<String, String> environment, String... arguments) throws IOException {
+        Path out = Files.createTempFile(home, "out", "");
+        return start(out, out, environment, arguments);
+    }
+
+    /** Fails the test unless the command's only failure is that it cannot write its output. */
+    public Outcome runIntoFullOutput(Map<String, String> environment, String... arguments)
+            throws IOException, InterruptedException {
+        Outcome outcome = start(Path.of("/dev/full"), Path.of("/dev/null"), environment, arguments)
+                .await();
+        new Exit(outcome.exitCode(), outcome.err()).assertLostOutput();
+        return outcome;
+    }
+
+    private Running start(Path target, Path out, Map<String, String> environment, String... arguments)
+            throws IOException {
         List<String> command = new ArrayList<>(List.of(LAUNCHER.toString()));
         command.addAll(List.of(arguments));
-        Path out = Files.createTempFile(home, "out", "");
         Path err = Files.createTempFile(home, "err", "");
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(home.toFile())
-                .redirectOutput(out.toFile())
+                .redirectOutput(target.toFile())
                 .redirectError(err.toFile());
         Map<String, String> variables = builder.environment();
         variables.keySet().removeAll(List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME"));

@@ -27,6 +27,14 @@ record Exit(int code, String output) {
         of(process).assertRefusal(hint);
     }
 
+    /** Asserts that the command has failed only because its output is full. */
+    void assertLostOutput() {
+        assertEquals(1, code, output);
+        assertEquals(
+                1, output.lines().filter(line -> line.startsWith("spg99: ")).count(), output);
+        assertTrue(output.contains("spg99: cannot write the output: "), output);
+    }
+
     void assertRefusal(String hint) {
         assertEquals(1, code, output);
         assertEquals(1, output.lines().count(), output);

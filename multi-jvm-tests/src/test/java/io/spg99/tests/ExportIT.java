@@ -52,11 +52,12 @@ class ExportIT {
     }
 
     private Cli.Outcome run(String... arguments) throws Exception {
-        return cli.run(
-                Map.of(
-                        "SPG99_POSTGRES_BUILDS",
-                        SourceServer.shared(StockBuilds.TESTED).builds()),
-                arguments);
+        return cli.run(builds(), arguments);
+    }
+
+    private static Map<String, String> builds() throws Exception {
+        return Map.of(
+                "SPG99_POSTGRES_BUILDS", SourceServer.shared(StockBuilds.TESTED).builds());
     }
 
     private static void assertSame(Connection expected, Connection actual) throws SQLException {
@@ -127,6 +128,23 @@ class ExportIT {
                             FirstColumn.text(postgres, "SELECT datname FROM pg_database WHERE datname ~ '^leaving'"))) {
                 assertSame(original, restored);
             }
+        }
+    }
+
+    @Test
+    void givenAFullOutput_whenAnExportAndAnImportHaveDoneTheirWork_thenTheyFail() throws Exception {
+        run("db", "create", cli.name("leaving"), "--wait").good();
+        try (Connection connection = cli.connect("leaving");
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE sale AS SELECT 7 AS amount");
+        }
+        String file = directory.resolve("shop.dump").toString();
+
+        cli.runIntoFullOutput(builds(), "db", "export", cli.name("leaving"), file);
+        cli.runIntoFullOutput(builds(), "db", "import", cli.name("returned"), "--from", file);
+
+        try (Connection returned = cli.connect("returned")) {
+            assertEquals(7, FirstColumn.number(returned, "TABLE sale"));
         }
     }
 

@@ -249,6 +249,21 @@ class FollowIT {
     }
 
     @Test
+    void givenAFullOutput_whenAFollowAndACutoverHaveDoneTheirWork_thenTheyFail() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.createDatabase("unseen", "");
+        source.execute("unseen", "CREATE TABLE sale (id int PRIMARY KEY); INSERT INTO sale VALUES (7)");
+        Map<String, String> variables = Map.of("SPG99_POSTGRES_BUILDS", source.builds());
+
+        cli.runIntoFullOutput(variables, "db", "import", cli.name(NAME), "--from", source.dsn("unseen"), "--follow");
+        cli.runIntoFullOutput(variables, "db", "cutover", cli.name(NAME));
+
+        try (Connection copy = cli.connect(NAME)) {
+            assertEquals(7, FirstColumn.number(copy, "TABLE sale"));
+        }
+    }
+
+    @Test
     void givenChangesThatReplicationDoesNotCarry_thenTheCutoverRefuses_andABrokenFollowSaysSo() throws Exception {
         SourceServer source = SourceServer.shared(17);
         String database = "not_carried";

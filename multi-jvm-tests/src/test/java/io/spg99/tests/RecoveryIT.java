@@ -302,6 +302,7 @@ class RecoveryIT {
             dev.stop();
 
             assertRecoverable(recovery.recover("--check"), "late");
+            recovery.assertEachFailsWithAFullOutput();
             recovery.destroy(dev);
         }
 

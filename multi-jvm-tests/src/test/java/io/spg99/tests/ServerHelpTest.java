@@ -115,17 +115,23 @@ class ServerHelpTest {
         assertEquals(2, exitCode);
     }
 
-    /** All commands end in the same method. Those that do real work here also show how the commands print. */
+    /** All commands end in the same method. {@link RecoveryIT} runs those that need a platform. */
     @Test
     void everyCommandFailsIfItsOutputIsFull(@TempDir Path directory) throws IOException {
         Path settings = Files.writeString(
                 directory.resolve("node.conf"), "spg99.node.roles = gateway\nspg99.cluster.seeds = [\"db1:17355\"]");
+        Stream<String> work = Stream.of(
+                "--version",
+                "config check --offline " + settings,
+                "postgres list",
+                "postgres ls",
+                "verify wal --seeds 1",
+                "verify history --seeds 1");
         CommandLine commands = Main.commandLine();
         Stream<String> pages = withSubcommands(commands)
                 .filter(command -> !command.getCommandSpec().usageMessage().hidden())
                 .map(command -> command.getCommandSpec().qualifiedName().substring("spg99".length()) + " --help");
-        for (String call : Stream.concat(Stream.of("--version", "config check --offline " + settings), pages)
-                .toList()) {
+        for (String call : Stream.concat(work, pages).toList()) {
             StringWriter err = new StringWriter();
             try (CheckedOutput full = new CheckedOutput(new FileOutputStream("/dev/full"), StandardCharsets.UTF_8)) {
                 commands.setErr(new PrintWriter(err, true));

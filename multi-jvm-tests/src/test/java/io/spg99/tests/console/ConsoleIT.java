@@ -581,6 +581,7 @@ class ConsoleIT {
         page("#/usage");
         browser.see(".figures dt", "CU hours");
         browser.see(".usage td", "demo / app");
+        browser.see("main .hint", "pay as you go");
         page("#/page_reads");
         browser.see(".storage th", "Page cache hit ratio");
         browser.see(".storage th", "Block caches (borrowed)");

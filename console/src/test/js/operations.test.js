@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasRoutineReason, mergeRecords, newest, reasonWords, rowsOf } from './activity-rows.js';
+import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf } from './activity-rows.js';
 import { awaitEnd, mayCancel } from './outcome.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
@@ -89,4 +89,15 @@ test('a reason is shown only if it adds something', () => {
     reasons.filter((reason) => !hasRoutineReason({ reason })),
     ['writer lost: the disk is full'],
   );
+});
+
+test('a failure of a job is a problem until the same job succeeds, and a postponement until any later event', () => {
+  const failed = (job) => ({ to: 'failed', reason: `job ${job} has failed with SQLSTATE 22012` });
+  const succeeded = (job) => ({ to: 'succeeded', reason: `job ${job} has succeeded again` });
+  const postponed = { to: 'postponed', reason: 'no job can start, because the database may not wake' };
+  assert.equal(openJobProblem([succeeded('"a has b"'), failed('"a has b"'), failed('"a has b"')]), undefined);
+  assert.deepEqual(openJobProblem([succeeded('"a has b"'), failed('"a has b"'), failed('"a has c"')]), failed('"a has c"'));
+  assert.deepEqual(openJobProblem([failed(7), succeeded(7)]), failed(7));
+  assert.equal(openJobProblem([postponed, failed(7)]), postponed);
+  assert.equal(openJobProblem([{ to: 'due', reason: 'jobs can start again' }, postponed]), undefined);
 });

@@ -47,6 +47,15 @@ export function newest(rows, count) {
   return rows.filter((row, i) => i < count || isRunning(row));
 }
 
+/** Returns the newest failure or postponement that no later event has ended. @param {Happening[]} events of jobs, newest first */
+export function openJobProblem(events) {
+  const jobOf = (/** @type {Happening} */ { reason = '' }) => /^(job (\d+|".*")) has /.exec(reason)?.[1];
+  // Any later event shows that jobs can start again.
+  return events.find((event, i) =>
+    event.to === 'failed' ? !events.slice(0, i).some((later) => jobOf(later) === jobOf(event)) : event.to === 'postponed' && i === 0,
+  );
+}
+
 /** @param {Row} row */
 function isRunning(row) {
   return 'operation' in row && row.operation.state === 'running';

@@ -1,7 +1,7 @@
 // The tab Overview: whether a database is healthy, how to connect to it, and what has happened to it. It wakes nothing.
 
 import { html, nothing } from 'lit-html';
-import { newest } from './activity-rows.js';
+import { newest, openJobProblem } from './activity-rows.js';
 import { addressOf, get, serverTime } from './api.js';
 import { ConnectCard } from './connect-card.js';
 import { isLost } from './contact.js';
@@ -21,6 +21,9 @@ import { t } from './words.js';
 /** The number of rows under Recent activity. */
 const RECENT = 12;
 
+/** The number of events of jobs among which a problem is looked for. */
+const JOB_EVENTS = 50;
+
 /** The way from one profile to another, in order. */
 const PHASES = ['PREPARING', 'FREEZING', 'DRAINING', 'STOPPING_OLD', 'STARTING_NEW', 'SWITCHING', 'COOLDOWN'];
 
@@ -30,8 +33,8 @@ export class OverviewPage {
     this.host = host;
     this.recent = new Feed({ database: `${host.tenant}/${host.name}` });
     this.connect = new ConnectCard(host);
-    /** The newest event of a job that failed or could not start. Reading the jobs would wake the database. @type {Happening | undefined} */
-    this.jobFailure = undefined;
+    /** Newest first. Reading the jobs themselves would wake the database. @type {Happening[]} */
+    this.jobEvents = [];
     /** Loaded for a database that is awake. @type {typeof import('./clients.js') | undefined} */
     this.clients = undefined;
   }
@@ -39,7 +42,7 @@ export class OverviewPage {
   open() {
     this.recent.open();
     this.connect.load();
-    this.loadJobFailure();
+    this.loadJobEvents();
     this.refresh();
     this.unfollow = live.follow((event) => this.onEvent(event));
   }
@@ -60,18 +63,18 @@ export class OverviewPage {
   onEvent(event) {
     const isOwn = event.tenant === this.host.tenant && event.name === this.host.name;
     if (event.kind === live.MISSED) {
-      this.loadJobFailure();
+      this.loadJobEvents();
     } else if (isOwn && event.kind === 'job') {
-      this.jobFailure = event;
+      this.jobEvents = [event, ...this.jobEvents].slice(0, JOB_EVENTS);
     }
     if (event.kind === live.MISSED ? !this.connect.credentials : isOwn && event.operation?.startsWith('rotate')) {
       this.connect.load();
     }
   }
 
-  async loadJobFailure() {
-    const found = await get(`/v2/activity?${new URLSearchParams({ ...this.recent.filter, kind: 'job', limit: '1' })}`).catch(() => undefined);
-    this.jobFailure = found?.items[0] ?? this.jobFailure;
+  async loadJobEvents() {
+    const found = await get(`/v2/activity?${new URLSearchParams({ ...this.recent.filter, kind: 'job', limit: String(JOB_EVENTS) })}`).catch(() => undefined);
+    this.jobEvents = found?.items ?? this.jobEvents;
     update();
   }
 
@@ -91,9 +94,8 @@ export class OverviewPage {
   healthView(database) {
     const state = isLost() ? 'unknown' : shownState(database);
     const hint = t(state === 'ready' && database.idle_timeout === 'never' ? 'h_ready_never' : `h_${state}`, { idle: duration(database.idle_timeout) });
-    const failure = this.jobFailure;
     // A deleted database may have had the same name.
-    const job = failure?.database_id === database.id && serverTime() - Date.parse(failure.at) < DAY ? failure : undefined;
+    const job = openJobProblem(this.jobEvents.filter((event) => event.database_id === database.id && serverTime() - Date.parse(event.at) < DAY));
     const problems = problemViews(database, job);
     const isFine = problems.length === 0 && ['ready', 'stopped'].includes(state) && database.scale_state !== 'FAILED';
     return html`<section class="card now">

@@ -319,6 +319,8 @@ export default {
   why_lost: 'An operation has caused a loss.',
   why_takeover: 'The PostgreSQL server was lost, and the standby has taken over.',
   why_running_failed: 'A job has failed.',
+  why_failed_succeeded: 'A job has succeeded again.',
+  why_postponed_due: 'Jobs can start again.',
   why_due_postponed: 'A job was postponed.',
   s_deleted: 'Deleted',
   e_BadRequest: 'The request is invalid.',

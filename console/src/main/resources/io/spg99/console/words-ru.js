@@ -319,6 +319,8 @@ export default {
   why_lost: 'Операция привела к потере.',
   why_takeover: 'Сервер PostgreSQL потерян, его заменил резервный.',
   why_running_failed: 'Задание завершилось с ошибкой.',
+  why_failed_succeeded: 'Задание снова выполнилось успешно.',
+  why_postponed_due: 'Задания снова могут запускаться.',
   why_due_postponed: 'Задание отложено.',
   s_deleted: 'Удалена',
   e_BadRequest: 'Запрос неверен: проверьте введённые значения.',

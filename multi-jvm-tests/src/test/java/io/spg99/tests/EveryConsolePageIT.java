@@ -302,6 +302,19 @@ class EveryConsolePageIT {
     }
 
     @Test
+    void givenAJobThatHasFailed_whenItSucceedsAgain_thenTheOverviewNamesNoProblem() throws SQLException {
+        databases.add("console_mended", "{}");
+        open("#/databases/demo/console_mended");
+        databases.execute(
+                "console_mended", "CREATE EXTENSION pg_cron; SELECT cron.schedule('sum', '1 seconds', 'SELECT 1 / 0')");
+        browser.see(".now .problems", "22012");
+        databases.execute("console_mended", "SELECT cron.alter_job(1, command := 'SELECT 1')");
+        browser.see(".happenings li", "A job has succeeded again.");
+        browser.see(".now", "No known problems");
+        databases.execute("console_mended", "SELECT cron.unschedule('sum')");
+    }
+
+    @Test
     void givenAChangedBranch_whenItIsComparedInItsTab_thenTheDiffHasTheChange() throws SQLException {
         databases.execute("console_shop_trial", "ALTER TABLE item ADD price numeric");
         open(SHOP + "_trial/branches");

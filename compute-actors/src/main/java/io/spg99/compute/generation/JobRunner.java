@@ -230,7 +230,8 @@ final class JobRunner {
                         .toList(),
                 succeeded,
                 failures,
-                Optional.empty());
+                Optional.empty(),
+                state.recovered().stream().map(JobRun::label).toList());
     }
 
     /** Nothing is known about the next time, so a job counts as due. */

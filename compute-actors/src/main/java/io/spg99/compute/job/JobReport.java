@@ -4,6 +4,7 @@ import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -18,6 +19,8 @@ import java.util.Optional;
  * @param succeeded how many runs have succeeded since the last report
  * @param failures a sentence for each run that has failed since then, without the tenant's data
  * @param problem why the poll has failed
+ * @param recovered the jobs that have succeeded since the last report, after a failed run. A writer of an earlier
+ *     release does not send this field
  */
 public record JobReport(
         Optional<Instant> next,
@@ -27,12 +30,27 @@ public record JobReport(
         List<Duration> delays,
         int succeeded,
         List<String> failures,
-        Optional<String> problem) {
+        Optional<String> problem,
+        List<String> recovered) {
 
     public JobReport {
         running = List.copyOf(running);
         delays = List.copyOf(delays);
         failures = List.copyOf(failures);
         problem = problem.map(MessageBounds::text);
+        recovered = List.copyOf(Objects.requireNonNullElse(recovered, List.of()));
+    }
+
+    /** No job has recovered. */
+    public JobReport(
+            Optional<Instant> next,
+            Optional<Duration> claimIn,
+            List<String> running,
+            Optional<String> interval,
+            List<Duration> delays,
+            int succeeded,
+            List<String> failures,
+            Optional<String> problem) {
+        this(next, claimIn, running, interval, delays, succeeded, failures, problem, List.of());
     }
 }

@@ -79,6 +79,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
      * @param interval the label of a job whose schedule is in seconds
      * @param unrecorded the ended runs whose row a user has locked, or for which the poll had no time
      * @param unscheduled the runs whose job is gone
+     * @param recovered the ended runs that have succeeded after a failed run of their job
      */
     public record State(
             List<JobRun> claimed,
@@ -87,7 +88,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
             Optional<Instant> nextFree,
             Optional<String> interval,
             List<JobRun> unrecorded,
-            List<JobRun> unscheduled) {
+            List<JobRun> unscheduled,
+            List<JobRun> recovered) {
 
         static final State NO_EXTENSION =
                 new State(List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
@@ -99,6 +101,17 @@ public record JobTables(Path socket, String database, String tenantRole) {
                 Optional<Instant> nextFree,
                 Optional<String> interval) {
             this(claimed, lost, next, nextFree, interval, List.of(), List.of());
+        }
+
+        public State(
+                List<JobRun> claimed,
+                List<String> lost,
+                Optional<Instant> next,
+                Optional<Instant> nextFree,
+                Optional<String> interval,
+                List<JobRun> unrecorded,
+                List<JobRun> unscheduled) {
+            this(claimed, lost, next, nextFree, interval, unrecorded, unscheduled, List.of());
         }
     }
 
@@ -165,7 +178,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
                     unplanned.or(() -> time(next.get(1))),
                     Optional.of(label(next.get(2))).filter(label -> !label.isEmpty()),
                     named(rows, "unrecorded", request.ended().keySet(), JobRun::id),
-                    named(rows, "unscheduled", request.running(), JobRun::jobId));
+                    named(rows, "unscheduled", request.running(), JobRun::jobId),
+                    named(rows, "recovered", request.ended().keySet(), JobRun::id));
         } catch (RuntimeException e) {
             throw new IOException("the functions or tables of pg_cron have been changed", e);
         }
@@ -222,6 +236,10 @@ public record JobTables(Path socket, String database, String tenantRole) {
         String ended = array(request.ended().keySet(), JobRun::id);
         all.add("SELECT 'unrecorded', runid FROM cron.job_run_details WHERE runid = ANY (%s) AND status = 'running'"
                 .formatted(ended));
+        // Only the tables know of a failure before the last sleep.
+        all.add("""
+                SELECT 'recovered', runid FROM cron.job_run_details r WHERE runid = ANY (%s) AND status = 'succeeded' AND 'failed' =
+                    (SELECT status FROM cron.job_run_details WHERE jobid = r.jobid AND runid < r.runid ORDER BY runid DESC LIMIT 1)""".formatted(ended));
         all.add(
                 "SELECT 'unscheduled', r.id FROM unnest(%s) r (id) WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = r.id)"
                         .formatted(array(request.running(), JobRun::jobId)));

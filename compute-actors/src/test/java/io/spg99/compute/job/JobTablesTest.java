@@ -176,6 +176,20 @@ class JobTablesTest {
     }
 
     @Test
+    void givenAFailedRun_whenTheJobSucceedsTwice_thenOnlyTheFirstSuccessIsARecovery() throws IOException {
+        sql("CREATE TABLE t AS SELECT 0 AS n; SELECT cron.schedule('* * * * *', 'SELECT 1 / n FROM t')");
+        poll();
+        List<Integer> recoveries = new ArrayList<>();
+        for (String time : List.of("00:01:00", "00:02:00", "00:03:00")) {
+            claimAt(time);
+            finishRuns();
+            recoveries.add(poll().recovered().size());
+            sql("UPDATE t SET n = 1");
+        }
+        assertEquals(List.of(0, 1, 0), recoveries);
+    }
+
+    @Test
     void givenAFailingDeferredTrigger_whenJobsRun_thenTheyAreRecordedWithoutIt() throws IOException {
         as(SUPERUSER, "GRANT SET ON PARAMETER session_replication_role TO tenant");
         addFailingTrigger("CONSTRAINT TRIGGER fail AFTER UPDATE ON cron.job_run_details INITIALLY DEFERRED"

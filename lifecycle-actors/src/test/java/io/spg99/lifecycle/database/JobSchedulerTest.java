@@ -298,7 +298,8 @@ class JobSchedulerTest {
         report(Duration.ofHours(1));
         report(Duration.ofHours(1));
 
-        assertEquals(3, events("job").size());
+        assertEquals(4, events("job").size());
+        assertEquals("jobs can start again", events("job").getLast());
         assertEquals(
                 List.of(
                         Optional.of(JobObstacle.RIGHTS),

@@ -12,7 +12,10 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Puts the failures of a database's jobs into the event feed. The same one is published once a minute at most. */
+/**
+ * Puts the failures of a database's jobs, and the end of each, into the event feed. The same event is published once a
+ * minute at most.
+ */
 final class JobEvents {
 
     /** All databases share the feed. */
@@ -31,11 +34,19 @@ final class JobEvents {
     }
 
     void onReport(DatabaseSpec spec, JobReport report) {
+        // The Console finds the job's label at the beginning of both sentences.
+        report.recovered().forEach(job -> publish(spec, "failed", "succeeded", job + " has succeeded again"));
         report.failures().forEach(failure -> publish(spec, "running", "failed", failure));
         String detail = report.problem().map(problem -> " (" + problem + ")").orElse("");
         JobObstacle.of(report)
-                .ifPresentOrElse(
-                        found -> onObstacle(spec, found.sentence() + detail), () -> obstacle = Optional.empty());
+                .ifPresentOrElse(found -> onObstacle(spec, found.sentence() + detail), () -> onNoObstacle(spec));
+    }
+
+    private void onNoObstacle(DatabaseSpec spec) {
+        if (obstacle.isPresent()) {
+            obstacle = Optional.empty();
+            publish(spec, "postponed", "due", "jobs can start again");
+        }
     }
 
     void onObstacle(DatabaseSpec spec, String reason) {

@@ -263,8 +263,8 @@ class SqlPage {
       update();
     };
     const isEmpty = !this.editor.chosen().text.trim();
-    return html`<section class="sql">
-      <div class="workbench">${this.editor.view()} ${historyView(this.queries, (text) => this.editor.replace(text))}</div>
+    return html`<section class="sql workbench">
+      ${this.editor.view()}
       <div class="row">
         <div class="actions">
           ${this.running
@@ -278,8 +278,11 @@ class SqlPage {
         </div>
         <p class="hint" role="status">${this.summary}</p>
       </div>
-      ${this.export.problemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
-      ${this.outputView()}
+      <div class="output">
+        ${this.export.problemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
+        ${this.outputView()}
+      </div>
+      ${historyView(this.queries, (text) => this.editor.replace(text))}
     </section>`;
   }
 

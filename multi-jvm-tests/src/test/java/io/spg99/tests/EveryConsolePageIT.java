@@ -315,6 +315,19 @@ class EveryConsolePageIT {
     }
 
     @Test
+    void givenAPhone_whenAStatementHasRun_thenTheButtonsAndTheResultComeBeforeTheHistory() {
+        resize(390);
+        open(SHOP + "/sql");
+        browser.see(".CodeMirror", "");
+        browser.run("document.querySelector('.CodeMirror').CodeMirror.setValue('SELECT 6 * 7')");
+        browser.click(".sql button:enabled", "Run");
+        browser.see(".sql td", "42");
+        assertTrue(browser.run("""
+                        const top = (css) => document.querySelector(css).getBoundingClientRect().top;
+                        return top('.sql .actions') < top('.sql td') && top('.sql td') < top('.kept')""").asBoolean());
+    }
+
+    @Test
     void givenAChangedBranch_whenItIsComparedInItsTab_thenTheDiffHasTheChange() throws SQLException {
         databases.execute("console_shop_trial", "ALTER TABLE item ADD price numeric");
         open(SHOP + "_trial/branches");

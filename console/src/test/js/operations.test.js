@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf } from './activity-rows.js';
+import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf, withoutRepeatedJobEvents } from './activity-rows.js';
 import { awaitEnd, mayCancel } from './outcome.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
@@ -100,4 +100,13 @@ test('a failure of a job is a problem until the same job succeeds, and a postpon
   assert.deepEqual(openJobProblem([failed(7), succeeded(7)]), failed(7));
   assert.equal(openJobProblem([postponed, failed(7)]), postponed);
   assert.equal(openJobProblem([{ to: 'due', reason: 'jobs can start again' }, postponed]), undefined);
+});
+
+test('a job that fails in the same way each time is one row', () => {
+  const job = (second, reason) => event('failed', second, { kind: 'job', reason });
+  const rows = withoutRepeatedJobEvents(rowsOf([job(5, 'a'), event('ready', 4), job(3, 'b'), job(2, 'a'), event('ready', 1)], [record('move', 0)]));
+  assert.deepEqual(
+    rows.map((row) => row.at),
+    [5, 4, 3, 1, 0].map(at),
+  );
 });

@@ -47,6 +47,12 @@ export function newest(rows, count) {
   return rows.filter((row, i) => i < count || isRunning(row));
 }
 
+/** Keeps the newest of a job's equal events, which would otherwise fill a short list. @param {Row[]} rows newest first */
+export function withoutRepeatedJobEvents(rows) {
+  const reasons = rows.map((row) => ('event' in row && row.event.kind === 'job' ? row.event.reason : undefined));
+  return rows.filter((_, i) => !reasons[i] || reasons.indexOf(reasons[i]) === i);
+}
+
 /** Returns the newest failure or postponement that no later event has ended. @param {Happening[]} events of jobs, newest first */
 export function openJobProblem(events) {
   const jobOf = (/** @type {Happening} */ { reason = '' }) => /^(job (\d+|".*")) has /.exec(reason)?.[1];

@@ -1,7 +1,7 @@
 // The tab Overview: whether a database is healthy, how to connect to it, and what has happened to it. It wakes nothing.
 
 import { html, nothing } from 'lit-html';
-import { newest, openJobProblem } from './activity-rows.js';
+import { newest, openJobProblem, withoutRepeatedJobEvents } from './activity-rows.js';
 import { addressOf, get, serverTime } from './api.js';
 import { ConnectCard } from './connect-card.js';
 import { isLost } from './contact.js';
@@ -115,7 +115,7 @@ export class OverviewPage {
   }
 
   recentView() {
-    const rows = newest(this.recent.rows() ?? [], RECENT);
+    const rows = newest(withoutRepeatedJobEvents(this.recent.rows() ?? []), RECENT);
     return html`<section class="card">
       <h2>${t('recent')}</h2>
       ${

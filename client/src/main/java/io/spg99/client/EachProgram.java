@@ -109,9 +109,6 @@ final class EachProgram implements EachTask {
     /** A restore may have gone to a moment before or after the run. An upgrade and a move also change the timeline. */
     @Override
     public EachResult reconcile(EachResult recorded) {
-        if (recorded.details().isTrue(LOGGED_IN)) {
-            noteLogin(recorded.database(), false, true);
-        }
         String timeline = recorded.details().text(TIMELINE);
         boolean isSame =
                 timeline.isEmpty() || timeline.equals(recorded.database().timelineId());

@@ -76,11 +76,16 @@ class EachOutcomeTest extends EachFixture {
     }
 
     @Test
-    void theLoginsOfAnEarlierCommandCount_butThoseOfRehearsalsDoNotExcuseTheFirstRun() throws IOException {
+    void theLoginsOfAnEarlierCommandAndOfRehearsalsDoNotExcuseTheFirstRun() throws IOException {
         String script = "case $PGDATABASE in c*) [ -e mended ] ;; *) echo $PGDATABASE >>runs ;; esac";
         expect(1, unconnected("shop/* --parallel 1 --state v.jsonl", script), "2 succeeded, 1 failed");
         write("mended", "");
-        expect(0, unconnected("shop/* --rehearse --state v.jsonl", script), "4 succeeded (2 earlier)");
+        // The tool's configuration may have changed since then, for example to a fixed URL.
+        expect(
+                1,
+                unconnected("shop/* --state v.jsonl", script),
+                "2 succeeded (2 earlier), 1 failed, 1 not run.",
+                "the program has not connected to its database");
 
         expect(
                 1,

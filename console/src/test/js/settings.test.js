@@ -6,7 +6,7 @@ import { DEFAULT, defaultLimits, fieldValue, grouped } from './setting-values.js
 
 const saved = new Map([['spg99.language', 'en']]);
 Object.defineProperty(globalThis, 'localStorage', { value: { getItem: (name) => saved.get(name), setItem: (name, value) => saved.set(name, value) } });
-const { duration, size } = await import('./format.js');
+const { duration, milliseconds, size } = await import('./format.js');
 const { switchLanguage } = await import('./words.js');
 
 let state = Number(BigInt.asUintN(30, BigInt(process.env.SEED))) + 1;
@@ -45,6 +45,7 @@ test('a limit of autoscaling that nobody has chosen is shown as it will be saved
 test('sizes and durations have the same units in both languages', async () => {
   assert.deepEqual([0, 999, 1000, 2 ** 20 - 1, 2 ** 29, 5 * 2 ** 30].map(size), ['0 B', '999 B', '0.977 KiB', '1 MiB', '512 MiB', '5 GiB']);
   assert.deepEqual(['1h30m', 'never'].map(duration), ['1 hour 30 minutes', '']);
+  assert.deepEqual([0.5, 999, 2000, 12_340].map(milliseconds), ['0.5 ms', '999 ms', '2 s', '12.3 s']);
   await switchLanguage();
-  assert.deepEqual([size(1.5 * 2 ** 30), duration('7d')], ['1,5 ГиБ', '7 дней']);
+  assert.deepEqual([size(1.5 * 2 ** 30), duration('7d'), milliseconds(1500)], ['1,5 ГиБ', '7 дней', '1,5 с']);
 });

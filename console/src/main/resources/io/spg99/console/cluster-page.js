@@ -5,7 +5,7 @@ import { repeat } from 'lit-html/directives/repeat.js';
 import { get } from './api.js';
 import { contact, isLost } from './contact.js';
 import { damageView, loadDamage } from './damage.js';
-import { size } from './format.js';
+import { milliseconds, size } from './format.js';
 import { groupsView, loadGroups } from './groups.js';
 import { machineView, nodeStateView, roomView, timeView } from './machines.js';
 import { problemTitle } from './notice.js';
@@ -141,14 +141,13 @@ function storageView({ safekeepers, snapshot_lag_bytes: snapshotLag, archive_lag
     nodeStateView(isStale ? 'unknown' : reachable ? 'reachable' : 'unreachable'),
     size(lag_bytes),
   ]);
-  const seconds = new Intl.NumberFormat(language, { style: 'unit', unit: 'second', maximumFractionDigits: 1 });
   return html`<h2>${t('cluster_storage')}</h2>
     <div class="columns">
       <div class="safekeepers">${listView(['name', 'node', 'state', 'wal_lag'], rows)}</div>
       <section class="card">
         <dl class="figures">
           <div><dt>${t('snapshot_lag')}</dt><dd>${size(snapshotLag)}</dd></div>
-          <div><dt>${t('archive_lag')}</dt><dd>${seconds.format(archiveLag)}</dd></div>
+          <div><dt>${t('archive_lag')}</dt><dd>${milliseconds(archiveLag * 1000)}</dd></div>
         </dl>
         <p class="hint">${t('lag_hint')}</p>
         <a href="#/page_reads">${t('open_page_reads')}</a>

@@ -65,12 +65,10 @@ export function count(value) {
  * @returns {string} like "12.5 ms"; long ones in seconds
  */
 export function milliseconds(value) {
-  const long = value >= 10_000;
-  return new Intl.NumberFormat(language, {
-    style: 'unit',
-    unit: long ? 'second' : 'millisecond',
-    maximumSignificantDigits: 3,
-  }).format(long ? value / 1000 : value);
+  // The browser's own short name of a second is "sec", but all other texts have "s".
+  const [short, long] = t('time_units').split(' ');
+  const digits = new Intl.NumberFormat(language, { maximumSignificantDigits: 3 });
+  return value < 999.5 ? `${digits.format(value)} ${short}` : `${digits.format(value / 1000)} ${long}`;
 }
 
 /** @type {Record<string, string>} */

@@ -202,6 +202,7 @@ export default {
   job_is_due: 'next {when}',
   job_is_not_due: 'none due',
   size_units: 'B KiB MiB GiB TiB',
+  time_units: 'ms s',
   clients: 'Clients',
   queries: 'Queries',
   logs: 'Logs',

@@ -202,6 +202,7 @@ export default {
   job_is_due: 'следующее {when}',
   job_is_not_due: 'не запланированы',
   size_units: 'Б КиБ МиБ ГиБ ТиБ',
+  time_units: 'мс с',
   clients: 'Клиенты',
   queries: 'Запросы',
   logs: 'Логи',

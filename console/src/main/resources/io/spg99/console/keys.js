@@ -45,8 +45,8 @@ export class KeysPage {
         ? html`<table class="list">
             <thead>
               <tr>
-                <th>${t('name')}</th><th>${t('scope')}</th><th class="wide">${t('permissions')}</th>
-                <th class="wide">${t('last_used')}</th><th class="wide">${t('expires')}</th><th><span class="unseen">${t('actions')}</span></th>
+                <th>${t('name')}</th><th>${t('scope')}</th><th>${t('permissions')}</th>
+                <th class="wide">${t('last_used')}</th><th>${t('expires')}</th><th><span class="unseen">${t('actions')}</span></th>
               </tr>
             </thead>
             <tbody>
@@ -69,9 +69,9 @@ export class KeysPage {
     return html`<tr>
       <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing}</td>
       <td>${key.database ? t('branches_of', key) : (key.tenant ?? t(`sc_${key.scope}`))}</td>
-      <td class="wide">${key.database ? t('own_branches') : permissions}</td>
+      <td data-name=${t('permissions')}>${key.database ? t('own_branches') : permissions}</td>
       <td class="wide" title=${moment(key.last_used_at)}>${ago(key.last_used_at)}</td>
-      <td class="wide">${key.expires_at ? moment(key.expires_at) : '∞'}</td>
+      <td data-name=${t('expires')}>${key.expires_at ? moment(key.expires_at) : '∞'}</td>
       <td class="actions">
         ${mayManageKeys() && key.id !== holder().id
           ? html`<button class="quiet small bad" aria-label="${t('revoke')}: ${key.name}" @click=${() => this.revoke(key)}>${t('revoke')}</button>`

@@ -328,6 +328,16 @@ class EveryConsolePageIT {
     }
 
     @Test
+    void givenAPhone_whenTheKeysAreListed_thenTheirPermissionsAndExpiryAreVisible() {
+        resize(390);
+        open("#/keys");
+        browser.see(".list .name", "bootstrap");
+        assertEquals("Permissions,Valid until", browser.run("""
+                        return [...document.querySelectorAll('.list tbody tr:first-child td[data-name]')]
+                            .filter((cell) => cell.checkVisibility()).map((cell) => cell.dataset.name).join()""").asText());
+    }
+
+    @Test
     void givenAChangedBranch_whenItIsComparedInItsTab_thenTheDiffHasTheChange() throws SQLException {
         databases.execute("console_shop_trial", "ALTER TABLE item ADD price numeric");
         open(SHOP + "_trial/branches");

@@ -10,9 +10,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 
 /** The row {@code bytes} of {@link ScaleBench}: what one sleeping database occupies. */
 final class SleepingBytes {
+
+    private static final long SHRUNK_BYTES = 1 << 20;
+
+    private static final Duration SHRINK_LIMIT = Duration.ofSeconds(30);
 
     private SleepingBytes() {}
 
@@ -22,6 +27,7 @@ final class SleepingBytes {
             fleet = Fleet.make(dev, 2);
             fleet.fill(1);
             fleet.sleep(1);
+            awaitShrunkSegment(dev, fleet.members().getFirst());
         }
         // The stop has written the metrics and the usage that were still in memory.
         try (DevProcess dev = DevProcess.start(data);
@@ -45,23 +51,41 @@ final class SleepingBytes {
         }
     }
 
+    /** A Safekeeper frees the unused part of a segment some seconds after the stop. If it does not, the figure shows that. */
+    private static void awaitShrunkSegment(DevProcess dev, Fleet.Member member)
+            throws IOException, InterruptedException {
+        Path wal = walDirectory(dev, timeline(dev, member));
+        long deadline = System.nanoTime() + SHRINK_LIMIT.toNanos();
+        while (DiskUsage.bytes(wal) > SHRUNK_BYTES && System.nanoTime() - deadline < 0) {
+            Thread.sleep(200);
+        }
+    }
+
+    private static String timeline(DevProcess dev, Fleet.Member member) {
+        return dev.api()
+                .database(member.tenant(), member.name())
+                .path("timeline_id")
+                .asText();
+    }
+
+    private static Path walDirectory(DevProcess dev, String timeline) {
+        return SafekeeperProcess.directory(dev.data(), "sk1")
+                .resolve("timelines")
+                .resolve(timeline);
+    }
+
     private static void print(String kind, DevProcess dev, Connection system, Fleet.Member member, Copies copies)
             throws IOException, SQLException {
         long catalog = size(system, "catalog");
         long journal = size(system, "public");
         copies.writeRows(system);
-        String timeline = dev.api()
-                .database(member.tenant(), member.name())
-                .path("timeline_id")
-                .asText();
+        String timeline = timeline(dev, member);
         System.out.printf(
                 "  %-34s %,9d %,9d %,11d %,9d%n",
                 kind,
                 (size(system, "catalog") - catalog) / copies.count(),
                 (size(system, "public") - journal) / copies.count(),
-                DiskUsage.bytes(SafekeeperProcess.directory(dev.data(), "sk1")
-                        .resolve("timelines")
-                        .resolve(timeline)),
+                DiskUsage.bytes(walDirectory(dev, timeline)),
                 new LocalObjectStore(dev.data().resolve("objects")).size("timelines/" + timeline + "/"));
     }
 

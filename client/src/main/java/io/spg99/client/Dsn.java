@@ -124,8 +124,11 @@ record Dsn(
         String text = form.equals("node")
                 ? dsn.node(call.api(), ofForm)
                 : dsn.naming(ofForm).as(form, new DatabaseName(name.tenant(), dsn.database));
-        if (FOR_ANY_DRIVER.contains(form) && dsn.gateways.isEmpty()) {
-            ofForm.advice(call.api().server()).ifPresent(call::say);
+        if (FOR_ANY_DRIVER.contains(form)
+                && dsn.gateways.isEmpty()
+                && call.output().isTable()) {
+            ofForm.advice(call.api().server(), call.caller().terminal().isPresent())
+                    .ifPresent(call::say);
         }
         call.output()
                 .text(

@@ -44,9 +44,13 @@ record DsnAuthority(Optional<String> file, boolean isChosen, boolean isOfPlatfor
                         .orElse("");
     }
 
-    /** Says what node-postgres needs where the connection string does not work as it is. */
-    Optional<String> advice(Server server) {
-        if (!isOfPlatform || (isChosen && file.isPresent())) {
+    /**
+     * Says what node-postgres needs where the connection string does not work as it is. A script may join both
+     * outputs, so it gets the advice only if the string is likely to fail on its own machine.
+     */
+    Optional<String> advice(Server server, boolean onTerminal) {
+        boolean isWanted = onTerminal ? !isChosen || file.isEmpty() : !isChosen && file.isEmpty();
+        if (!isOfPlatform || !isWanted) {
             return Optional.empty();
         }
         return Optional.of("%s needs the platform's CA: save %s/v2/ca.crt %s, and add %s FILE to this command."

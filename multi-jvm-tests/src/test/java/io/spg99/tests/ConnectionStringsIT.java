@@ -132,6 +132,9 @@ class ConnectionStringsIT {
         Cli.Outcome plain = cli.run(elsewhere, "dsn", name).good();
         assertTrue(plain.out().strip().endsWith("?sslmode=require"), plain::toString);
         assertTrue(plain.err().contains(dev.get("api_url") + "/v2/ca.crt"), plain::toString);
+        // A script that joins both outputs gets only the string where that works, and only JSON if it asks for that.
+        assertEquals("", cli.run("dsn", name).good().err());
+        assertEquals("", cli.run(elsewhere, "dsn", name, "-o", "json").good().err());
 
         Files.writeString(home.resolve("my ca.crt"), dev.api().text("/v2/ca.crt"));
         assertEnvironmentConnects(cli.run(elsewhere, "dsn", name, "--as", "env", "--ca-file", "my ca.crt")

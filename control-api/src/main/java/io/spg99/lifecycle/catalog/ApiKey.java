@@ -13,6 +13,8 @@ import java.util.Set;
  * @param expiresAt  from then on it is refused; empty for never
  * @param lastUsedAt to the minute
  * @param parent     the database that it may branch, with scope {@link Scope#BRANCHES}
+ * @param limits     empty for a key whose permissions also decide on SQL, and that sees stored passwords
+ * @param signIn     present if a sign-in has made the key, which then also has limits
  */
 public record ApiKey(
         String id,
@@ -24,12 +26,50 @@ public record ApiKey(
         Instant createdAt,
         Optional<Instant> expiresAt,
         Optional<Instant> lastUsedAt,
-        Optional<Parent> parent) {
+        Optional<Parent> parent,
+        Optional<Limits> limits,
+        Optional<SignIn> signIn) {
 
     public record Parent(String id, String name) {}
 
+    /** @param lasting whether the key may see stored passwords, and create what outlives it */
+    public record Limits(SqlAccess sql, boolean lasting) {}
+
+    /**
+     * @param person the name that logs and lists show, such as a verified email address
+     * @param run    the run of a CI job
+     */
+    public record SignIn(String grantId, String issuer, String subject, String person, Optional<String> run) {}
+
     public ApiKey {
         permissions = Set.copyOf(permissions);
+    }
+
+    /** A key without limits. */
+    public ApiKey(
+            String id,
+            String name,
+            Scope scope,
+            Optional<String> tenantId,
+            Optional<String> tenant,
+            Set<Permission> permissions,
+            Instant createdAt,
+            Optional<Instant> expiresAt,
+            Optional<Instant> lastUsedAt,
+            Optional<Parent> parent) {
+        this(
+                id,
+                name,
+                scope,
+                tenantId,
+                tenant,
+                permissions,
+                createdAt,
+                expiresAt,
+                lastUsedAt,
+                parent,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** A key that is not a branch key. */
@@ -64,6 +104,11 @@ public record ApiKey(
 
     public boolean may(Permission permission) {
         return permissions.contains(permission);
+    }
+
+    /** Returns true if the key may see stored passwords, and create what outlives it. */
+    public boolean isLasting() {
+        return limits.map(Limits::lasting).orElse(true);
     }
 
     /** May do everything with what it sees. */

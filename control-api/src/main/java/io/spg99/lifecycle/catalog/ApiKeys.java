@@ -32,13 +32,15 @@ public final class ApiKeys {
     private static final int ID_BYTES = 16;
 
     private static final String SELECT = "SELECT k.id, k.name, k.scope, k.tenant_id, t.name AS tenant, k.permissions,"
-            + " k.created_at, k.expires_at, k.last_used_at, k.database_id, d.name AS database"
+            + " k.created_at, k.expires_at, k.last_used_at, k.database_id, d.name AS database,"
+            + " k.sql_access, k.lasting, k.grant_id, k.issuer, k.subject, k.person, k.run"
             + " FROM catalog.api_key k LEFT JOIN catalog.tenant t ON t.id = k.tenant_id"
             + " LEFT JOIN catalog.database d ON d.id = k.database_id ";
 
     private static final String INSERT = "INSERT INTO catalog.api_key"
-            + " (id, account_id, name, hash, scope, tenant_id, permissions, created_at, expires_at, database_id)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ";
+            + " (id, account_id, name, hash, scope, tenant_id, permissions, created_at, expires_at, database_id,"
+            + " sql_access, lasting, grant_id, issuer, subject, person, run)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ";
 
     private final Sql sql;
     private final Secrets secrets;
@@ -133,8 +135,7 @@ public final class ApiKeys {
                 parent);
     }
 
-    private static void insert(Connection connection, ApiKey key, String secret, String onConflict)
-            throws SQLException {
+    static void insert(Connection connection, ApiKey key, String secret, String onConflict) throws SQLException {
         update(
                 connection,
                 INSERT + onConflict,
@@ -147,7 +148,14 @@ public final class ApiKeys {
                 key.permissions().stream().map(Permission::word).toList(),
                 key.createdAt(),
                 key.expiresAt(),
-                key.parent().map(ApiKey.Parent::id));
+                key.parent().map(ApiKey.Parent::id),
+                key.limits().map(limits -> limits.sql().word()),
+                key.isLasting(),
+                key.signIn().map(ApiKey.SignIn::grantId),
+                key.signIn().map(ApiKey.SignIn::issuer),
+                key.signIn().map(ApiKey.SignIn::subject),
+                key.signIn().map(ApiKey.SignIn::person),
+                key.signIn().flatMap(ApiKey.SignIn::run));
     }
 
     /** The key that a client has sent. Empty if there is none such, or none any longer. */
@@ -229,7 +237,27 @@ public final class ApiKeys {
                 row.getTimestamp("created_at").toInstant(),
                 Optional.ofNullable(row.getTimestamp("expires_at")).map(Timestamp::toInstant),
                 Optional.ofNullable(row.getTimestamp("last_used_at")).map(Timestamp::toInstant),
-                Optional.ofNullable(row.getString("database_id")).map(id -> new ApiKey.Parent(id, parent)));
+                Optional.ofNullable(row.getString("database_id")).map(id -> new ApiKey.Parent(id, parent)),
+                limits(row),
+                signIn(row));
+    }
+
+    private static Optional<ApiKey.Limits> limits(ResultSet row) throws SQLException {
+        boolean lasting = row.getBoolean("lasting");
+        return Optional.ofNullable(row.getString("sql_access"))
+                .map(word -> new ApiKey.Limits(SqlAccess.parse(word).orElse(SqlAccess.NONE), lasting));
+    }
+
+    private static Optional<ApiKey.SignIn> signIn(ResultSet row) throws SQLException {
+        String grant = row.getString("grant_id");
+        return grant == null
+                ? Optional.empty()
+                : Optional.of(new ApiKey.SignIn(
+                        grant,
+                        row.getString("issuer"),
+                        row.getString("subject"),
+                        row.getString("person"),
+                        Optional.ofNullable(row.getString("run"))));
     }
 
     /** Takes effect with the next request that brings the key, and is final: see {@code revoked-keys.sql}. */

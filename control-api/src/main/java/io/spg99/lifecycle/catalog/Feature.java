@@ -46,6 +46,10 @@ public record Feature(String name, Format format) {
     /** An older node would drop the request. It records no version. */
     public static final Feature RESTART = new Feature("the restart of a database", Format.V14);
 
+    public static final Feature SQL_LOGINS = new Feature("SQL logins that end", Format.V15);
+    public static final Feature LIMITED_KEYS = new Feature("limited keys", Format.V15);
+    public static final Feature GRANTS = new Feature("grants", Format.V15);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

@@ -36,7 +36,10 @@ public enum Format {
 
     // Nothing of this format is stored, so nothing records its catalog version.
     /** A node without it could not read a probe or a restart, and would run a repeated request twice. */
-    V14(14, "reads-format-14", 20);
+    V14(14, "reads-format-14", 20),
+
+    /** A node without it would show stored passwords to a limited key, and would not know a login that ends. */
+    V15(15, "reads-format-15", 21);
 
     private final int number;
     private final String role;

@@ -35,7 +35,7 @@ final class Migrations {
      */
     static final int KEEPS_DELETED = 14;
 
-    static final int NEWEST = Format.V14.catalogVersion();
+    static final int NEWEST = Format.V15.catalogVersion();
 
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
@@ -92,6 +92,7 @@ final class Migrations {
                     statement.execute(script("first-databases.sql"));
                     statement.execute(script("unshared-owners.sql"));
                     statement.execute(script("jobs.sql"));
+                    statement.execute(script("limited-keys.sql"));
                     // Each of these waits after its own upgrade, and a later upgrade must not make it wait again.
                     for (Format format : List.of(Format.V9, Format.V12)) {
                         statement.execute(script("upgrades.sql")

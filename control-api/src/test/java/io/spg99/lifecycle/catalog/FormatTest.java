@@ -32,8 +32,9 @@ class FormatTest {
                         "reads-format-11 17",
                         "reads-format-12 18",
                         "reads-format-13 19",
-                        "reads-format-14 20"),
-                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13, 14)
+                        "reads-format-14 20",
+                        "reads-format-15 21"),
+                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13, 14, 15)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());
@@ -78,7 +79,9 @@ class FormatTest {
                         Format.V12,
                         Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE", "TRIAL_CHECKS"),
                         Format.V14,
-                        Set.of("RESTART")),
+                        Set.of("RESTART"),
+                        Format.V15,
+                        Set.of("SQL_LOGINS", "LIMITED_KEYS", "GRANTS")),
                 features);
     }
 

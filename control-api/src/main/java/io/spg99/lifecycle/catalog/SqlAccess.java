@@ -1,0 +1,45 @@
+package io.spg99.lifecycle.catalog;
+
+import java.util.Optional;
+
+/** The SQL that a limited key or a login may run. */
+public sealed interface SqlAccess {
+
+    SqlAccess NONE = new None();
+    SqlAccess READ = new Read();
+    SqlAccess OWNER = new Owner();
+
+    record None() implements SqlAccess {}
+
+    /** The owner's role, in sessions that cannot write. */
+    record Read() implements SqlAccess {}
+
+    record Owner() implements SqlAccess {}
+
+    /** A role of the database, with the rights that it has there. */
+    record Role(String name) implements SqlAccess {}
+
+    /** Returns how the API, the command line and the catalog write it. */
+    default String word() {
+        return switch (this) {
+            case None none -> "none";
+            case Read read -> "read";
+            case Owner owner -> "owner";
+            case Role role -> "role:" + role.name();
+        };
+    }
+
+    static Optional<SqlAccess> parse(String word) {
+        return switch (word) {
+            case "none" -> Optional.of(NONE);
+            case "read" -> Optional.of(READ);
+            case "owner" -> Optional.of(OWNER);
+            default ->
+                Optional.of(word)
+                        .filter(text -> text.startsWith("role:"))
+                        .map(text -> text.substring("role:".length()))
+                        .filter(name -> !name.isEmpty())
+                        .map(Role::new);
+        };
+    }
+}

@@ -1,0 +1,19 @@
+-- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
+-- catalog as long as no limited key was made.
+
+DO $$
+BEGIN
+    IF EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.api_key'::regclass AND attname = 'sql_access') THEN
+        RETURN;
+    END IF;
+
+    -- A key without sql_access has no limits. Only a key from a sign-in has the other columns.
+    ALTER TABLE catalog.api_key
+        ADD COLUMN sql_access text,
+        ADD COLUMN lasting boolean NOT NULL DEFAULT true,
+        ADD COLUMN grant_id text,
+        ADD COLUMN issuer text,
+        ADD COLUMN subject text,
+        ADD COLUMN person text,
+        ADD COLUMN run text;
+END $$;

@@ -21,6 +21,7 @@ public final class Catalog implements AutoCloseable {
     private final DatabaseRows databases;
     private final BranchPasswords branchPasswords;
     private final ApiKeys apiKeys;
+    private final SqlLogins sqlLogins;
     private final EventRows events;
     private final LogRows logs;
     private final StatementRows statements;
@@ -46,6 +47,7 @@ public final class Catalog implements AutoCloseable {
         this.branchPasswords = new BranchPasswords(sql, masterKey, secrets, logins);
         this.databases = new DatabaseRows(sql, clock, logins, branchPasswords, events, logs, statements);
         this.apiKeys = new ApiKeys(sql, secrets, clock);
+        this.sqlLogins = new SqlLogins(sql, secrets, clock, logins);
         this.imports = new ImportRows(sql, clock, logins);
         this.search = new DatabaseSearch(sql);
         this.answers = new KeptAnswers(sql, masterKey, clock);
@@ -198,6 +200,10 @@ public final class Catalog implements AutoCloseable {
 
     public ApiKeys apiKeys() {
         return apiKeys;
+    }
+
+    public SqlLogins sqlLogins() {
+        return sqlLogins;
     }
 
     public EventRows events() {

@@ -1,0 +1,43 @@
+package io.spg99.gateway.login;
+
+import java.time.Instant;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A SQL login that ends. Its user is no role of PostgreSQL: the Gateway maps it to one, in a single database.
+ *
+ * @param readOnly whether its sessions cannot write
+ * @param person whose sign-in has made it
+ */
+public record TemporaryLogin(String id, Instant expiresAt, boolean readOnly, Optional<String> person) {
+
+    /** Hexadecimal digits. */
+    public static final int ID_LENGTH = 20;
+
+    private static final String PREFIX = "spg99_";
+
+    private static final Pattern USER = Pattern.compile(PREFIX + "([0-9a-f]{" + ID_LENGTH + "})(\\.tnt_[a-z0-9]{10})?");
+
+    /** Returns a login's user. Its end tells the Gateway for which tenant a client counts before its password. */
+    public static String user(String id, String tenantUser) {
+        String qualified = PREFIX + id + "." + tenantUser;
+        return USER.matcher(qualified).matches() ? qualified : PREFIX + id;
+    }
+
+    /** Returns the ID in a user's name, or empty if the name has another form. */
+    public static Optional<String> idIn(String user) {
+        Matcher name = USER.matcher(user);
+        return name.matches() ? Optional.of(name.group(1)) : Optional.empty();
+    }
+
+    /** The servers accept the Gateway as any role, so no login may name one of the platform or of PostgreSQL. */
+    public static boolean mayUse(String role) {
+        return !role.startsWith("spg99") && !role.startsWith("pg_");
+    }
+
+    public boolean hasExpiredAt(Instant now) {
+        return !expiresAt.isAfter(now);
+    }
+}

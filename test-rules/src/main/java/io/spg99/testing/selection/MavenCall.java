@@ -57,7 +57,7 @@ record MavenCall(List<TestSource> classes, List<String> options) {
 
     /** Returns the options with which {@code .ci/install} leaves out what no class needs. */
     List<String> installOptions() {
-        List<String> options = new ArrayList<>(List.of("--no-older-releases"));
+        List<String> options = new ArrayList<>(List.of("--no-older-releases", "--no-keycloak"));
         if (!needsLab()) {
             options.add("--no-lab");
         }

@@ -111,6 +111,20 @@ public record ApiKey(
         return limits.map(Limits::lasting).orElse(true);
     }
 
+    public boolean isLimited() {
+        return limits.isPresent();
+    }
+
+    /** Returns the SQL that the key may run. Without limits, {@code can_create_db} decides that. */
+    public SqlAccess sql() {
+        return limits.map(Limits::sql).orElse(may(Permission.CAN_CREATE_DB) ? SqlAccess.OWNER : SqlAccess.NONE);
+    }
+
+    /** A stored password is the owner's, and outlives the key. */
+    public boolean seesPasswords() {
+        return isLasting() && sql().equals(SqlAccess.OWNER);
+    }
+
     /** May do everything with what it sees. */
     public boolean mayAll() {
         return permissions.containsAll(EnumSet.allOf(Permission.class));

@@ -29,6 +29,9 @@ public final class ApiKeys {
     /** A key in use is written to no more often than this. */
     private static final Duration LAST_USED_STEP = Duration.ofMinutes(1);
 
+    /** An expired key of a sign-in is kept for this long, so that a node whose clock is ahead deletes no valid one. */
+    private static final Duration KEPT_AFTER_EXPIRY = Duration.ofHours(1);
+
     private static final int ID_BYTES = 16;
 
     private static final String SELECT = "SELECT k.id, k.name, k.scope, k.tenant_id, t.name AS tenant, k.permissions,"
@@ -89,22 +92,30 @@ public final class ApiKeys {
             Optional<Tenant> tenant,
             Set<Permission> permissions,
             Optional<Instant> expiresAt) {
+        return create(name, scope, tenant, permissions, expiresAt, Optional.empty());
+    }
+
+    /** A key with limits needs {@link Feature#LIMITED_KEYS}. */
+    public CompletionStage<NewApiKey> create(String name, Scope scope, Optional<Tenant> tenant, Set<Permission> permissions, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
         if ((scope == Scope.TENANT) != tenant.isPresent()) {
             throw new IllegalArgumentException("a tenant belongs to scope tenant alone: scope=" + scope);
         }
-        return store(key(name, scope, tenant, permissions, expiresAt, Optional.empty()));
-    }
+        return store(key(name, scope, tenant, permissions, expiresAt, Optional.empty(), limits)); }
 
     /** Creates a key for branches of {@code parent}. Its permissions apply only to those branches. */
     public CompletionStage<NewApiKey> createBranchKey(
             String name, Tenant tenant, DatabaseSpec parent, Optional<Instant> expiresAt) {
+        return createBranchKey(name, tenant, parent, expiresAt, Optional.empty());
+    }
+
+    public CompletionStage<NewApiKey> createBranchKey(String name, Tenant tenant, DatabaseSpec parent, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
         return store(key(
                 name,
                 Scope.BRANCHES,
                 Optional.of(tenant),
                 Set.of(Permission.CAN_CREATE_DB, Permission.CAN_SCALE, Permission.CAN_DELETE),
                 expiresAt,
-                Optional.of(new ApiKey.Parent(parent.databaseId(), parent.name()))));
+                Optional.of(new ApiKey.Parent(parent.databaseId(), parent.name())), limits));
     }
 
     private CompletionStage<NewApiKey> store(ApiKey key) {
@@ -121,7 +132,7 @@ public final class ApiKeys {
             Optional<Tenant> tenant,
             Set<Permission> permissions,
             Optional<Instant> expiresAt,
-            Optional<ApiKey.Parent> parent) {
+            Optional<ApiKey.Parent> parent, Optional<ApiKey.Limits> limits) {
         return new ApiKey(
                 secrets.id(),
                 name,
@@ -131,8 +142,7 @@ public final class ApiKeys {
                 permissions,
                 clock.instant(),
                 expiresAt,
-                Optional.empty(),
-                parent);
+                Optional.empty(), parent, limits, Optional.empty());
     }
 
     static void insert(Connection connection, ApiKey key, String secret, String onConflict) throws SQLException {
@@ -258,6 +268,14 @@ public final class ApiKeys {
                         row.getString("subject"),
                         row.getString("person"),
                         Optional.ofNullable(row.getString("run"))));
+    }
+
+    /** Deletes the expired keys of sign-ins. A key that somebody has created stays in the list until it is revoked. */
+    public CompletionStage<Done> sweep() {
+        return sql.update("""
+                DELETE FROM catalog.api_key WHERE id IN (
+                    SELECT id FROM catalog.api_key WHERE grant_id IS NOT NULL AND expires_at < ?
+                    FOR UPDATE SKIP LOCKED)""", clock.instant().minus(KEPT_AFTER_EXPIRY));
     }
 
     /** Takes effect with the next request that brings the key, and is final: see {@code revoked-keys.sql}. */

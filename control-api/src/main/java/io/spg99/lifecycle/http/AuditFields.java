@@ -21,7 +21,7 @@ final class AuditFields {
     private static final Set<String> SHOWN = Set.copyOf(DatabaseSetting.fieldsAnd("""
             allow_connections as at cascade check command database expires_at force from.at from.database gateway_host
             group host if_exists initial_scale is_template new_name owner permissions plan postgres_build postgres_version
-            profile purge roles safekeeper_group schema scope status step table""".split("\\s+")));
+            profile purge roles safekeeper_group schema scope sql status step table""".split("\\s+")));
 
     /** An entry has places of its own for these. */
     private static final Set<String> ELSEWHERE = Set.of("name", "tenant");

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
@@ -76,6 +77,13 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
             }
             case GROUP_DRAIN, GROUP_RECOVERY, NODE_DRAIN ->
                 Rights.requireGlobal(caller, "only a global API key can manage nodes: use one with scope global");
+            case TABLE_RESTORE -> {
+                if (key.isLimited()) {
+                    Rights.require(key, false, Set.of());
+                    SqlNeed.OWNER.requireOfLimited(key, "the cancellation of a table restore");
+                    return;
+                }
+            }
             default -> {}
         }
         Rights.require(key, admitsBranchKeys, needs(operation.kind()));

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
+import io.spg99.lifecycle.catalog.SqlLogins;
+import io.spg99.lifecycle.catalog.ApiKey;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.gateway.wire.Protocol;
@@ -17,7 +20,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** The credentials of one database: a branch's own, and otherwise the tenant's. */
+/**
+ * The credentials of one database: a branch's own, and otherwise the tenant's. A key that sees no stored password gets a
+ * login that ends in their place.
+ */
 final class CredentialRoutes {
 
     private final Catalog catalog;
@@ -37,12 +43,28 @@ final class CredentialRoutes {
     List<Route> routes() {
         String path = "/v2/tenants/{tenant}/dbs/{database}/credentials";
         return List.of(
-                Route.get(path, this::get).forBranchKeys().needs(Permission.CAN_CREATE_DB),
-                Route.post(path + "/rotate", this::rotate).forBranchKeys().needs(Permission.CAN_CREATE_DB));
+                Route.get(path, this::get).forBranchKeys().needsSql(SqlNeed.ANY),
+                Route.post(path + "/rotate", this::rotate).forBranchKeys().needs(Permission.CAN_CREATE_DB).forLimitedKeys(SqlNeed.OWNER));
     }
 
-    /** Returns the fields with which a client connects to the database. They contain its password. */
-    CompletionStage<Map<String, Object>> fields(DatabaseSpec database) {
+    /** Returns the fields with which the key's holder connects to the database. They contain a password. */
+    CompletionStage<Map<String, Object>> fields(ApiKey key, DatabaseSpec database) {
+        if (key.seesPasswords()) {
+            return stored(database);
+        }
+        return SqlNeed.ANY.isMetBy(key) ? ending(key, database) : completedStage(Map.of());
+    }
+
+    private CompletionStage<Map<String, Object>> ending(ApiKey key, DatabaseSpec database) {
+        return catalog.sqlLogins().shared(key, database, key.sql()).thenApply(issued -> {
+            Map<String, Object> json = json(database, issued.credentials());
+            SqlLogins.Login login = issued.login();
+            json.put("login", Map.of("id", login.id(), "sql", login.sql().word(), "expires_at", login.expiresAt()));
+            return json;
+        });
+    }
+
+    private CompletionStage<Map<String, Object>> stored(DatabaseSpec database) {
         return hasTenantsPassword(database)
                 .thenCompose(shared -> shared
                         ? catalog.tenants().credentials(database.tenantId())
@@ -63,15 +85,15 @@ final class CredentialRoutes {
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> fields(row.spec()))
+                .thenCompose(row -> fields(request.key(), row.spec()))
                 .thenApply(this::answer);
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
-        return DatabaseRoutes.findRow(catalog, request).thenCompose(row -> rotate(row.spec()));
+        return DatabaseRoutes.findRow(catalog, request).thenCompose(row -> rotate(request.key(), row.spec()));
     }
 
-    private CompletionStage<HttpResponse> rotate(DatabaseSpec database) {
+    private CompletionStage<HttpResponse> rotate(ApiKey key, DatabaseSpec database) {
         return hasTenantsPassword(database).thenCompose(shared -> {
             if (shared) {
                 String reason = database.from().isEmpty() ? "is not a branch" : "was created by SQL";
@@ -80,7 +102,9 @@ final class CredentialRoutes {
             }
             return catalog.branchPasswords()
                     .rotate(database)
-                    .thenApply(found -> answer(json(database, found.orElseThrow(Refused::noDatabase))));
+                    .thenApply(found -> found.orElseThrow(Refused::noDatabase))
+.thenCompose(rotated -> key.seesPasswords() ? completedStage(json(database, rotated)) : ending(key, database))
+.thenApply(this::answer);
         });
     }
 

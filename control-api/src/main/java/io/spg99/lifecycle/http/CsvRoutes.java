@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.sql.CsvExport;
 import io.spg99.lifecycle.sql.CsvImport;
@@ -58,14 +59,13 @@ final class CsvRoutes {
                 Route.post(
                                 database + "/export",
                                 request -> sql.tenantLogin(request).thenCompose(login -> export(request, login)))
-                        .needs(Permission.CAN_CREATE_DB)
-                        .query("exact")
+                        .needsSql(SqlNeed.ANY).query("exact")
                         .body(List.of(SqlBody.QUERY, SqlBody.PARAMS))
                         .raw(),
                 Route.post(
                                 database + "/import",
                                 request -> sql.tenantLogin(request).thenCompose(login -> load(request, login)))
-                        .needs(Permission.CAN_CREATE_DB)
+                        .needsSql(SqlNeed.WRITING)
                         .query("schema", "table", "create")
                         .raw());
     }

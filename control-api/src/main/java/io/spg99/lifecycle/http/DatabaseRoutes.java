@@ -110,7 +110,7 @@ final class DatabaseRoutes {
         boolean start = body.bool("start_immediately").orElse(false)
                 || body.scale("initial_scale").orElse(false);
         NewDatabase wanted = newDatabase(request, body.name("name"), start);
-        return operations.create(request.asCaller(), wanted).thenCompose(created -> answer(wanted, created));
+        return operations.create(request.asCaller(), wanted).thenCompose(created -> answer(request.key(), wanted, created));
     }
 
     private NewDatabase newDatabase(ApiRequest request, String name, boolean start) {
@@ -128,11 +128,11 @@ final class DatabaseRoutes {
     }
 
     /** The answer about a branch has its DSN, also if it existed already, because the first answer may have been lost. */
-    CompletionStage<HttpResponse> answer(NewDatabase wanted, NewDatabase.Created created) {
+    CompletionStage<HttpResponse> answer(ApiKey key, NewDatabase wanted, NewDatabase.Created created) {
         StatusCode status = created.isNew() ? StatusCodes.CREATED : StatusCodes.OK;
         return wanted.contents() instanceof NewDatabase.Empty
                 ? answers.of(status, created.applied(), Map.of())
-                : credentials.fields(created.spec()).thenCompose(login -> answers.of(status, created.applied(), login));
+                : credentials.fields(key, created.spec()).thenCompose(login -> answers.of(status, created.applied(), login));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -235,7 +235,7 @@ final class DatabaseRoutes {
         NewDatabase wanted = newDatabase(request, request.name("database"), false);
         return operations
                 .ensure(request.asCaller(), wanted, settingsIn(request))
-                .thenCompose(ensured -> answer(wanted, ensured));
+                .thenCompose(ensured -> answer(request.key(), wanted, ensured));
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {

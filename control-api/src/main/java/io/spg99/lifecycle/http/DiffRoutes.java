@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -94,7 +95,7 @@ final class DiffRoutes {
     List<Route> routes() {
         return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/diff", this::diff)
                 .forBranchKeys()
-                .needs(Permission.CAN_CREATE_DB)
+                .needsSql(SqlNeed.READING_ALL)
                 .query(AGAINST, AT, AGAINST_AT)
                 .raw());
     }

@@ -58,11 +58,11 @@ final class GroupRoutes {
                 forOperators(
                         HttpMethods.POST,
                         one + "/drain",
-                        request -> change(request, Optional.of(LongOperation.Kind.GROUP_DRAIN), groups::drain)),
+                        request -> change(request, Optional.of(LongOperation.Kind.GROUP_DRAIN), groups::drain)).forLimitedKeys(),
                 forOperators(
                         HttpMethods.POST,
                         one + "/undrain",
-                        request -> change(request, Optional.empty(), groups::undrain)),
+                        request -> change(request, Optional.empty(), groups::undrain)).forLimitedKeys(),
                 forOperators(
                                 HttpMethods.POST,
                                 one + "/recover",
@@ -70,8 +70,8 @@ final class GroupRoutes {
                                         request,
                                         Optional.of(LongOperation.Kind.GROUP_RECOVERY),
                                         group -> groups.recover(group, request.flag("force"))))
-                        .query("force"),
-                forOperators(HttpMethods.DELETE, one, this::remove),
+                        .query("force").forLimitedKeys(),
+                forOperators(HttpMethods.DELETE, one, this::remove).forLimitedKeys(),
                 Route.post("/v2/tenants/{tenant}/dbs/{database}/move", this::move)
                         .accountWide()
                         .needs(Permission.CAN_SCALE)

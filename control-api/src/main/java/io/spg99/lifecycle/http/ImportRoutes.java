@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
@@ -23,7 +24,7 @@ record ImportRoutes(Catalog catalog, DatabaseOperations operations) {
 
     List<Route> routes() {
         return List.of(Route.put("/v2/tenants/{tenant}/dbs/{database}/import-status", this::report)
-                .needs(Permission.CAN_CREATE_DB)
+                .needs(Permission.CAN_CREATE_DB).forLimitedKeys(SqlNeed.OWNER)
                 .body(List.of(DATABASE_ID, STATUS, ERROR)));
     }
 

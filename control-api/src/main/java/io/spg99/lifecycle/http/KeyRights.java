@@ -1,5 +1,9 @@
 package io.spg99.lifecycle.http;
 
+import java.util.Optional;
+import java.util.Set;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.operation.BranchKeyRules;
@@ -14,13 +18,43 @@ final class KeyRights {
 
     /** Refuses a request before its body is read. An operation checks its own rights again. */
     static ApiKey check(Route route, ApiKey key) {
-        if (route.access() == Route.Access.ACCOUNT && key.scope() == Scope.TENANT) {
+        if (route.access() == Route.Access.ACCOUNT) {
+            requireAccount(key);
+        }
+        Optional<Route.Limited> limited = route.limited().filter(rule -> key.isLimited());
+        boolean needsPermissions = limited.map(Route.Limited::needsPermissions).orElse(true);
+        Rights.require(key, route.access() == Route.Access.BRANCH_KEY, needsPermissions ? route.needs() : Set.of());
+        if (limited.isPresent()) {
+            limited.get().sql().requireOfLimited(key, "this request");
+        } else if (route.needs().contains(Permission.CAN_CREATE_DB)) {
+            requireLasting(key);
+        }
+        return key;
+    }
+
+    /** Asks for the scope and the permissions of {@link Route#forAdmins}. */
+    static void requireAdmin(ApiKey key) {
+        requireAccount(key);
+        Rights.require(key, false, Set.of(Permission.values()));
+    }
+
+    private static void requireAccount(ApiKey key) {
+        if (key.scope() == Scope.TENANT) {
             throw ApiError.forbidden(
                     "this API key is limited to one tenant: use one with scope account",
                     Map.of("scope", key.scope().word()));
         }
-        Rights.require(key, route.access() == Route.Access.BRANCH_KEY, route.needs());
-        return key;
+    }
+
+    /** The owner's SQL access is needed too, because a new key, a grant or a node would give that. */
+    private static void requireLasting(ApiKey key) {
+        if (!key.isLasting()) {
+            throw ApiError.forbidden(
+                    "this API key is limited, so it cannot get or create anything that would outlive it: use a"
+                            + " lasting key",
+                    Map.of("lasting", false));
+        }
+        SqlNeed.OWNER.requireOfLimited(key, "this request");
     }
 
     /** Refuses a field that a branch key may not use, whatever its value is. */

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.SqlLogins;
+import io.spg99.lifecycle.catalog.SqlAccess;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
@@ -34,6 +36,9 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
     /** In place of an id: the key that the request was made with. */
     private static final String CURRENT = "current";
 
+    private static final String SQL = "sql";
+    private static final String LASTING = "lasting";
+
     private static final List<String> SCOPES =
             Arrays.stream(Scope.values()).map(Scope::word).toList();
 
@@ -44,11 +49,11 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return List.of(
                 Route.post("/v2/keys", this::create)
                         .forAdmins()
-                        .body(List.of("name", "scope", "tenant", "database", "permissions", "expires_at")),
+                        .body(List.of("name", "scope", "tenant", "database", "permissions", "expires_at", SQL, LASTING)),
                 Route.post("/v2/admin-keys", this::recover).open().body(List.of("name")),
                 Route.get("/v2/keys", this::list).accountWide().query("limit", "offset"),
                 Route.get("/v2/keys/{key}", this::get).forBranchKeys(),
-                Route.delete("/v2/keys/{key}", this::revoke).forAdmins(),
+                Route.delete("/v2/keys/{key}", this::revoke).forBranchKeys(),
                 Route.post("/v2/keys/current/login-link", this::link));
     }
 
@@ -67,8 +72,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, PERMISSIONS));
         Optional<Instant> expiresAt = body.expiry("expires_at");
         Scope scope = body.word("scope", Scope::parse, SCOPES).orElse(defaultScope(body));
-        if (scope == Scope.BRANCHES) {
-            return createBranchKey(body, name, expiresAt).thenApply(KeyRoutes::created);
+        Optional<ApiKey.Limits> limits = limits(body);
+if (scope == Scope.BRANCHES) { return createBranchKey(body, name, expiresAt, limits).thenApply(KeyRoutes::created);
         }
         if (body.has("database")) {
             throw ApiError.field("database", "is allowed only with scope branches: remove it, or change the scope");
@@ -84,8 +89,22 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                     "a key for one tenant cannot have can_create_tenant: leave it out, or use scope account");
         }
         return tenant(scope, body)
-                .thenCompose(tenant -> services.catalog().apiKeys().create(name, scope, tenant, permissions, expiresAt))
-                .thenApply(KeyRoutes::created);
+                .thenCompose(tenant -> requireFormat(limits).thenCompose(open -> services.catalog().apiKeys().create(name, scope, tenant, permissions, expiresAt, limits))) .thenApply(KeyRoutes::created); }
+
+    private static Optional<ApiKey.Limits> limits(JsonBody body) {
+        Optional<SqlAccess> sql = body.value(SQL, SqlAccess::parse, "must be none, read, owner, or role:NAME");
+        sql.filter(SqlAccess.Role.class::isInstance).flatMap(SqlLogins::whyImpossible).ifPresent(reason -> {
+throw ApiError.badField(SQL, reason);
+});
+Optional<Boolean> lasting = body.bool(LASTING);
+        if (sql.isEmpty() && lasting.equals(Optional.of(false))) {
+            throw ApiError.field(LASTING, "can be false only for a limited key: add field \"sql\"");
+        }
+        return sql.map(access -> new ApiKey.Limits(access, lasting.orElse(false)));
+    }
+
+    private CompletionStage<Void> requireFormat(Optional<ApiKey.Limits> limits) {
+        return limits.isPresent() ? services.require(Feature.LIMITED_KEYS) : completedStage(null);
     }
 
     private static Scope defaultScope(JsonBody body) {
@@ -95,7 +114,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return body.has("tenant") ? Scope.TENANT : Scope.ACCOUNT;
     }
 
-    private CompletionStage<NewApiKey> createBranchKey(JsonBody body, String name, Optional<Instant> expiresAt) {
+    private CompletionStage<NewApiKey> createBranchKey(JsonBody body, String name, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
         if (!body.words("permissions", Permission::parse, PERMISSIONS).isEmpty()) {
             throw ApiError.badField(
                     "permissions", "a branch key has fixed permissions: leave out field \"permissions\"");
@@ -106,10 +125,10 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return tenant(Scope.BRANCHES, body)
                 .thenApply(Optional::orElseThrow)
                 .thenCompose(tenant -> parent(tenant, database)
-                        .thenCompose(parent -> services.require(Feature.BRANCH_KEYS)
+                        .thenCompose(parent -> services.require(Feature.BRANCH_KEYS).thenCompose(open -> requireFormat(limits))
                                 .thenCompose(open -> services.catalog()
                                         .apiKeys()
-                                        .createBranchKey(name, tenant, parent, expiresAt))));
+                                        .createBranchKey(name, tenant, parent, expiresAt, limits))));
     }
 
     private CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {
@@ -183,9 +202,14 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return find(request).thenApply(key -> Responses.ok(json(key)));
     }
 
+    /** A limited key may end itself, which is how its holder logs out. */
     private CompletionStage<HttpResponse> revoke(ApiRequest request) {
+        ApiKey caller = request.key();
+        if (!(caller.isLimited() && namesOwnKey(request))) {
+            KeyRights.requireAdmin(caller);
+        }
         return find(request).thenCompose(key -> {
-            if (key.id().equals(request.key().id())) {
+            if (namesOwnKey(request) && !caller.isLimited()) {
                 throw ApiError.conflict("an API key cannot revoke itself: use another key for this request");
             }
             return services.catalog().apiKeys().revoke(key.id()).thenApply(done -> Responses.ok(json(key)));
@@ -196,7 +220,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
     private CompletionStage<ApiKey> find(ApiRequest request) {
         ApiKey reader = request.key();
         String wanted = request.path("key");
-        if (wanted.equals(CURRENT) || wanted.equals(reader.id())) {
+        if (namesOwnKey(request)) {
             return completedStage(reader);
         }
         return services.catalog()
@@ -205,6 +229,10 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                 .thenApply(found -> found.filter(key -> sees(reader, key))
                         .orElseThrow(() ->
                                 Refused.missing("api_key", "there is no such API key: GET /v2/keys lists the keys")));
+    }
+
+    private static boolean namesOwnKey(ApiRequest request) {
+        return List.of(CURRENT, request.key().id()).contains(request.path("key"));
     }
 
     private static boolean sees(ApiKey reader, ApiKey other) {
@@ -224,6 +252,15 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         json.put("created_at", key.createdAt());
         json.put("expires_at", key.expiresAt());
         json.put("last_used_at", key.lastUsedAt());
+        json.put(SQL, key.limits().map(limits -> limits.sql().word()));
+        json.put(LASTING, key.isLasting());
+        key.signIn().ifPresent(signIn -> {
+            json.put("person", signIn.person());
+            json.put("issuer", signIn.issuer());
+            json.put("subject", signIn.subject());
+            json.put("grant_id", signIn.grantId());
+            json.put("run", signIn.run());
+        });
         return json;
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -60,7 +61,7 @@ final class OperationRoutes {
     }
 
     private CompletionStage<HttpResponse> cancel(ApiRequest request) {
-        if (Stream.of(Permission.values()).noneMatch(request.key()::may)) {
+        if (Stream.of(Permission.values()).noneMatch(request.key()::may) && !SqlNeed.OWNER.isMetBy(request.key())) {
             throw Refused.of(
                     Refused.Kind.FORBIDDEN, "this API key may only read: use one that could begin the operation");
         }
@@ -86,7 +87,7 @@ final class OperationRoutes {
                 .ifPresent(result -> json.withObjectProperty("upgrade").put("advice", REINDEX));
         boolean hidden = operation.kind() == Kind.TABLE_RESTORE
                 && operation.error().isPresent()
-                && !key.may(Permission.CAN_CREATE_DB);
+                && !SqlNeed.READING_ALL.isMetBy(key);
         return hidden ? json.put("error", "this API key may not restore tables, so it cannot read the cause") : json;
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.operation.Found;
@@ -19,11 +20,11 @@ record RequiredScriptRoutes(ApiServices services) {
         String path = "/v2/tenants/{tenant}/dbs/{database}/required-script";
         return List.of(
                 Route.get(path, request -> databaseId(request).thenCompose(this::show))
-                        .needs(Permission.CAN_CREATE_DB),
+                        .needsSql(SqlNeed.READING_ALL),
                 Route.put(path, this::set)
-                        .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE)
+                        .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE).forLimitedKeys(SqlNeed.OWNER)
                         .body(List.of(SQL)),
-                Route.delete(path, this::remove).needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE));
+                Route.delete(path, this::remove).needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE).forLimitedKeys(SqlNeed.OWNER));
     }
 
     private CompletionStage<HttpResponse> set(ApiRequest request) {

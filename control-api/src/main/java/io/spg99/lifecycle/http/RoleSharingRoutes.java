@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.RoleReach;
@@ -16,7 +17,7 @@ record RoleSharingRoutes(Catalog catalog) {
 
     List<Route> routes() {
         return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/role-sharing", this::show)
-                .needs(Permission.CAN_CREATE_DB)
+                .needsSql(SqlNeed.READING_ALL)
                 .query(ROLE));
     }
 

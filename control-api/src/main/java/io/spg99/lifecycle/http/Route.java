@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.operation.Use;
 import java.util.HashMap;
@@ -22,6 +23,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * @param query   parameters that may be given
  * @param body    fields that may be in the body; empty if the body is not read
  * @param isRaw   whether the handler reads the body itself, and has limits of its own for size and time
+ * @param limited what a limited key needs; without it, {@code can_create_db} in {@code needs} admits only a key that
+ *     sees stored passwords, so a new route cannot hand out one by mistake
  * @param mayBeEmpty whether a request without a body counts as one without fields
  */
 record Route(
@@ -33,6 +36,7 @@ record Route(
         Optional<List<String>> body,
         boolean isRaw,
         boolean mayBeEmpty,
+        Optional<Limited> limited,
         Handler handler) {
 
     enum Access {
@@ -45,13 +49,16 @@ record Route(
         ACCOUNT
     }
 
+    /** @param needsPermissions false if the SQL access alone decides */
+    record Limited(SqlNeed sql, boolean needsPermissions) {}
+
     @FunctionalInterface
     interface Handler {
         CompletionStage<HttpResponse> handle(ApiRequest request);
     }
 
     static Route of(HttpMethod method, String pattern, Handler handler) {
-        return new Route(method, pattern, Access.KEY, Set.of(), List.of(), Optional.empty(), false, false, handler);
+        return new Route(method, pattern, Access.KEY, Set.of(), List.of(), Optional.empty(), false, false, Optional.empty(), handler);
     }
 
     static Route get(String pattern, Handler handler) {
@@ -71,12 +78,12 @@ record Route(
     }
 
     Route open() {
-        return new Route(method, pattern, Access.OPEN, needs, query, body, isRaw, mayBeEmpty, handler);
+        return new Route(method, pattern, Access.OPEN, needs, query, body, isRaw, mayBeEmpty, limited, handler);
     }
 
     /** Not for keys of one tenant. */
     Route accountWide() {
-        return new Route(method, pattern, Access.ACCOUNT, needs, query, body, isRaw, mayBeEmpty, handler);
+        return new Route(method, pattern, Access.ACCOUNT, needs, query, body, isRaw, mayBeEmpty, limited, handler);
     }
 
     /**
@@ -84,7 +91,7 @@ record Route(
      * DatabaseRoutes#find}, and must not use the tenant's password.
      */
     Route forBranchKeys() {
-        return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, mayBeEmpty, handler);
+        return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, mayBeEmpty, limited, handler);
     }
 
     /** Only for keys that may do everything in their account. */
@@ -93,30 +100,49 @@ record Route(
     }
 
     Route needs(Permission... permissions) {
-        return new Route(method, pattern, access, Set.of(permissions), query, body, isRaw, mayBeEmpty, handler);
+        return new Route(method, pattern, access, Set.of(permissions), query, body, isRaw, mayBeEmpty, limited, handler);
+    }
+
+    /** Admits a limited key with the permissions. The handler must give it nothing that outlives it. */
+    Route forLimitedKeys() {
+        return forLimitedKeys(SqlNeed.NOTHING);
+    }
+
+    /** The same for a key that also has this SQL access. */
+    Route forLimitedKeys(SqlNeed sql) {
+        return with(new Limited(sql, true));
+    }
+
+    /** Asks a limited key only for this SQL access, and any other key for {@code can_create_db}. */
+    Route needsSql(SqlNeed sql) {
+        return needs(Permission.CAN_CREATE_DB).with(new Limited(sql, false));
+    }
+
+    private Route with(Limited rule) {
+        return new Route(method, pattern, access, needs, query, body, isRaw, mayBeEmpty, Optional.of(rule), handler);
     }
 
     /** Takes the rights from the table of the operations. */
     Route rightsOf(Use... uses) {
         Route route = Stream.of(uses).allMatch(Use::admitsBranchKeys) ? forBranchKeys() : this;
-        return route.needs(
+        return route.forLimitedKeys().needs(
                 Stream.of(uses).flatMap(use -> use.permissions().stream()).toArray(Permission[]::new));
     }
 
     Route query(String... parameters) {
-        return new Route(method, pattern, access, needs, List.of(parameters), body, isRaw, mayBeEmpty, handler);
+        return new Route(method, pattern, access, needs, List.of(parameters), body, isRaw, mayBeEmpty, limited, handler);
     }
 
     Route body(List<String> fields) {
-        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, mayBeEmpty, handler);
+        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, mayBeEmpty, limited, handler);
     }
 
     Route optionalBody(List<String> fields) {
-        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, true, handler);
+        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, true, limited, handler);
     }
 
     Route raw() {
-        return new Route(method, pattern, access, needs, query, body, true, mayBeEmpty, handler);
+        return new Route(method, pattern, access, needs, query, body, true, mayBeEmpty, limited, handler);
     }
 
     /** The named parts of {@code path}, if it matches. */

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.compute.job.JobObstacle;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Page;
@@ -49,9 +50,9 @@ final class ScheduledJobRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.get(JOBS, this::list).needs(Permission.CAN_CREATE_DB).query("limit", "offset"),
+                Route.get(JOBS, this::list).needsSql(SqlNeed.READING_ALL).query("limit", "offset"),
                 Route.get(JOBS + "/{job}/runs", this::runs)
-                        .needs(Permission.CAN_CREATE_DB)
+                        .needsSql(SqlNeed.READING_ALL)
                         .query("limit", "before"));
     }
 

@@ -1,5 +1,11 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.lifecycle.operation.Targets;
+import io.spg99.lifecycle.operation.Target;
+import io.spg99.lifecycle.catalog.Credentials;
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
@@ -42,7 +48,7 @@ import scala.jdk.javaapi.DurationConverters;
 
 /**
  * SQL over HTTP, for functions at the edge, browsers and the Console. Who names a user and his password in the request is that user; who
- * has an API key that may see the tenant's credentials is the tenant's.
+ * has an API key that may see the tenant's credentials is the tenant's. A limited key uses a login that ends.
  */
 final class SqlRoutes {
 
@@ -106,7 +112,7 @@ final class SqlRoutes {
                                 SqlBody.MIN_LSN))
                         .raw(),
                 Route.post("/v2/tenants/{tenant}/dbs/{database}/sql", this::runAsTenant)
-                        .needs(Permission.CAN_CREATE_DB)
+                        .needsSql(SqlNeed.ANY)
                         .query(ENFORCE_READ_ONLY)
                         .body(List.of(
                                 SqlBody.QUERY,
@@ -166,16 +172,35 @@ final class SqlRoutes {
                 .thenCompose(login -> run(request, login, body -> body.script().orElseGet(body::work)));
     }
 
-    /** The login of the tenant that the path names. If there is none, the request's body is discarded. */
+    /** Returns the key's login to the database that the path names. If there is none, the body is discarded. */
     CompletionStage<SqlLogin> tenantLogin(ApiRequest request) {
         Map<String, String> name = Map.of("application_name", applicationName(request));
-        return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
-                .thenApply(found -> found.orElseThrow(Refused::noTenant))
-                .thenApply(owner -> new SqlLogin(owner.pgUser(), owner.password(), request.path("database"), name)
-                        .with(clientOption(request.address())))
-                .exceptionallyCompose(failure -> refuse(request, failure));
-    }
+        return (request.key().isLimited() ? endingLogin(request) : ownersLogin(request))
+.thenApply(login -> login.with(name).with(clientOption(request.address())))
+.exceptionallyCompose(failure -> refuse(request, failure));
+}
+
+private CompletionStage<SqlLogin> ownersLogin(ApiRequest request) {
+return TenantRoutes.find(catalog, request)
+.thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
+.thenApply(found -> login(found.orElseThrow(Refused::noTenant), request.path("database")));
+}
+
+/** The Gateway enforces the key's SQL access, ends the session with the key, and logs the person. */
+private CompletionStage<SqlLogin> endingLogin(ApiRequest request) {
+ApiKey key = request.key();
+String named = request.path("database");
+String suffix = named.endsWith(TenantDirectory.READ_SUFFIX) ? TenantDirectory.READ_SUFFIX : "";
+Target target = new Target(request.path("tenant"), named.substring(0, named.length() - suffix.length()));
+return new Targets(catalog).contents(request.asCaller(), target)
+.thenApply(found -> found.row().spec())
+.thenCompose(database -> catalog.sqlLogins().shared(key, database, key.sql())
+.thenApply(issued -> login(issued.credentials(), database.name() + suffix)));
+}
+
+private static SqlLogin login(Credentials credentials, String database) {
+return new SqlLogin(credentials.pgUser(), credentials.password(), database, Map.of());
+}
 
     private static String applicationName(ApiRequest request) {
         if (request.header("Spg99-Wake").filter("background"::equals).isPresent()) {

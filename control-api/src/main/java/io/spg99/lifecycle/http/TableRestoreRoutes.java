@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.SqlNeed;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.catalog.Permission;
@@ -69,9 +70,9 @@ final class TableRestoreRoutes {
         String list = "/v2/tenants/{tenant}/dbs/{database}/table-restores";
         return List.of(
                 Route.post(list, this::restore)
-                        .needs(Permission.CAN_CREATE_DB)
+                        .needsSql(SqlNeed.OWNER)
                         .body(List.of(TABLE, AT, AS, ALLOW_PUBLISHED)),
-                Route.get(list + "/{restore}", this::show).needs(Permission.CAN_CREATE_DB));
+                Route.get(list + "/{restore}", this::show).needsSql(SqlNeed.READING_ALL));
     }
 
     private CompletionStage<HttpResponse> restore(ApiRequest request) {

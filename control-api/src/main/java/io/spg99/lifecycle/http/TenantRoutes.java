@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.operation.SqlNeed;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.gateway.wire.Protocol;
@@ -52,21 +54,19 @@ final class TenantRoutes {
                 Route.get("/v2/tenants", this::list).forBranchKeys().query("limit", "offset"),
                 Route.get("/v2/tenants/{tenant}", this::get),
                 Route.put("/v2/tenants/{tenant}", this::ensure).accountWide().needs(Permission.CAN_CREATE_TENANT),
-                Route.of(HttpMethods.PATCH, "/v2/tenants/{tenant}", this::change)
-                        .needs(Permission.CAN_CREATE_DB)
+                Route.of(HttpMethods.PATCH, "/v2/tenants/{tenant}", this::change).needs(Permission.CAN_CREATE_DB).forLimitedKeys()
                         .body(List.of(LOCALE)),
                 Route.delete("/v2/tenants/{tenant}", this::delete)
                         .rightsOf(Use.DELETE_TENANT)
                         .query("cascade", DeletedDatabases.PURGE),
-                Route.get("/v2/tenants/{tenant}/credentials", this::credentials).needs(Permission.CAN_CREATE_DB),
-                Route.post("/v2/tenants/{tenant}/credentials/rotate", this::rotate)
-                        .needs(Permission.CAN_CREATE_DB));
+                Route.get("/v2/tenants/{tenant}/credentials", this::credentials).needsSql(SqlNeed.OWNER),
+                Route.post("/v2/tenants/{tenant}/credentials/rotate", this::rotate).needs(Permission.CAN_CREATE_DB).forLimitedKeys(SqlNeed.OWNER));
     }
 
     private CompletionStage<HttpResponse> create(ApiRequest request) {
         String name = request.body().name("name");
         Optional<String> locale = namedLocale(request).filter(value -> !DatabaseSetting.isReset(value));
-        return requireFormat(locale).thenCompose(open -> create(name, locale));
+        return requireFormat(locale).thenCompose(open -> create(request.key(), name, locale));
     }
 
     /** Returns empty if the request names none. */
@@ -102,7 +102,7 @@ final class TenantRoutes {
         return json;
     }
 
-    private CompletionStage<HttpResponse> create(String name, Optional<String> locale) {
+    private CompletionStage<HttpResponse> create(ApiKey key, String name, Optional<String> locale) {
         return catalog.tenants()
                 .create(name)
                 .thenCompose(made -> locale.isEmpty()
@@ -113,7 +113,7 @@ final class TenantRoutes {
                 .thenApply(made -> {
                     Map<String, Object> json = json(made.tenant());
                     json.put(LOCALE, locale);
-                    json.putAll(json(made.credentials()));
+                    json.putAll(json(key, made.credentials()));
                     return Responses.json(StatusCodes.CREATED, json);
                 });
     }
@@ -126,7 +126,7 @@ final class TenantRoutes {
                 () -> catalog.tenants()
                         .find(name)
                         .thenCompose(
-                                found -> found.isPresent() ? describe(found.get()) : create(name, Optional.empty())));
+                                found -> found.isPresent() ? describe(found.get()) : create(request.key(), name, Optional.empty())));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -150,15 +150,21 @@ final class TenantRoutes {
     }
 
     private CompletionStage<HttpResponse> credentials(ApiRequest request) {
+        if (!request.key().seesPasswords()) {
+            throw ApiError.forbidden(
+                    "this API key is limited, so it cannot see the tenant's password: ask for the connection string"
+                            + " of one database, which has a login that ends",
+                    Map.of("lasting", false));
+        }
         return find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
-                .thenApply(found -> Responses.ok(json(found.orElseThrow(Refused::noTenant))));
+                .thenApply(found -> Responses.ok(json(request.key(), found.orElseThrow(Refused::noTenant))));
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
         return find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().rotate(tenant.id()))
-                .thenApply(found -> Responses.ok(json(found.orElseThrow(Refused::noTenant))));
+                .thenApply(found -> Responses.ok(json(request.key(), found.orElseThrow(Refused::noTenant))));
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
@@ -190,7 +196,12 @@ final class TenantRoutes {
         return json;
     }
 
-    private Map<String, Object> json(Credentials credentials) {
+    /** A login that ends opens only one database, so a limited key gets none in place of the tenant's password. */
+    private Map<String, Object> json(ApiKey key, Credentials credentials) {
+        // Whoever creates a tenant with a key without limits gets its password, also without can_create_db.
+if (key.isLimited() && !key.seesPasswords()) {
+            return Map.of("pg_user", credentials.pgUser());
+        }
         ConnectionLines lines = new ConnectionLines(
                 services.gatewayAddress().get(), credentials.pgUser(), credentials.password(), Optional.empty());
         Map<String, Object> json = new LinkedHashMap<>();

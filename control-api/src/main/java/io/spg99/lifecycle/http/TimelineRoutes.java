@@ -44,7 +44,7 @@ final class TimelineRoutes {
                 Route.get("/v2/timelines/unknown", this::list).accountWide(),
                 Route.post("/v2/timelines/{timeline}/adopt", this::adopt)
                         .accountWide()
-                        .needs(Permission.CAN_CREATE_DB)
+                        .needs(Permission.CAN_CREATE_DB).forLimitedKeys()
                         .body(ADOPT),
                 Route.delete("/v2/timelines/{timeline}", this::delete)
                         .accountWide()
@@ -78,7 +78,7 @@ final class TimelineRoutes {
                                 false)))
                 .thenCompose(wanted -> operations
                         .create(request.asCaller(), wanted)
-                        .thenCompose(created -> databases.answer(wanted, created)));
+                        .thenCompose(created -> databases.answer(request.key(), wanted, created)));
     }
 
     private CompletionStage<Tenant> tenant(String name) {

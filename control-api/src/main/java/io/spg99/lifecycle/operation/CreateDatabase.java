@@ -81,6 +81,12 @@ final class CreateDatabase {
         if (request.contents() instanceof NewDatabase.Adopted) {
             Rights.requireGlobal(caller, "only a global API key can adopt a timeline");
         }
+        if (request.contents() instanceof NewDatabase.Branch branch) {
+            branch.from().requireMayPrepare(key);
+        }
+        if (request.contents() instanceof NewDatabase.Empty empty && empty.importSource().isPresent()) {
+            SqlNeed.OWNER.requireOfLimited(key, "an import");
+        }
         if (key.isBranchKey() && !(request.contents() instanceof NewDatabase.Branch)) {
             throw BranchKeyRules.refusal(key, "create an empty database");
         }

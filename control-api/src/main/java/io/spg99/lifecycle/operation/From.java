@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.operation;
 
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -40,6 +41,13 @@ public record From(
                 keepPasswords,
                 Optional.of(preparation.map(demand::orElse).orElse(demand)),
                 namesMoment);
+    }
+
+    /** A request's script runs as the owner, so it could change rows or create a role with a password. */
+    void requireMayPrepare(ApiKey key) {
+        if (preparation.flatMap(Preparation::script).isPresent()) {
+            SqlNeed.OWNER.requireOfLimited(key, "a script for the branch");
+        }
     }
 
     Copy copyOf(Source source) {

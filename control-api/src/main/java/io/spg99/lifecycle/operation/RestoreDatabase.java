@@ -28,7 +28,8 @@ record RestoreDatabase(OperationServices services) {
                     "send either \"at\" to restore the database to a moment of its own history,"
                             + " or \"from\" (which can contain \"at\") to reset it from another database");
         }
-        request.at().ifPresent(at -> BranchKeyRules.requireField(key, AT));
+        request.from().ifPresent(from -> from.requireMayPrepare(key));
+request.at().ifPresent(at -> BranchKeyRules.requireField(key, AT));
         return services.targets()
                 .find(caller, request.target(), Use.RESTORE)
                 .thenCompose(found -> request.from().isPresent()

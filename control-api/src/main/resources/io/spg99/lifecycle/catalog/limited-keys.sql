@@ -16,4 +16,9 @@ BEGIN
         ADD COLUMN subject text,
         ADD COLUMN person text,
         ADD COLUMN run text;
+
+    -- No node inserts a limited key again, and each sign-in would otherwise leave a hash for ever.
+    CREATE OR REPLACE TRIGGER remember_revoked_key AFTER DELETE ON catalog.api_key
+        FOR EACH ROW WHEN (OLD.scope = 'global' AND OLD.sql_access IS NULL)
+        EXECUTE FUNCTION catalog.remember_revoked_key();
 END $$;

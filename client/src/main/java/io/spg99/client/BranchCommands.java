@@ -11,7 +11,7 @@ final class BranchCommands {
     static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";
 
     /** What the answer to a creation has beyond the fields of a database. */
-    static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "read_dsn", "connect");
+    static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "read_dsn", "connect", "login");
 
     private BranchCommands() {}
 
@@ -131,6 +131,11 @@ final class BranchCommands {
         call.confirm("Give branch %s on %s a new password? New connections with the old one are refused."
                 .formatted(name, call.serverUrl()));
         Json login = call.api().post(name.path() + "/credentials/rotate", Json.NULL);
+        if (login.has("login")) {
+            call.printOne(Json.object().with("tenant", name.tenant()).with("name", name.database()));
+            call.say("Only a lasting key can see the new password.");
+            return;
+        }
         call.printOne(Json.object()
                 .with("tenant", name.tenant())
                 .with("name", name.database())

@@ -55,10 +55,10 @@ record Dsn(
     }
 
     static Dsn of(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
-        boolean branch =
-                describe(call, name).filter(found -> !found.isNull("parent")).isPresent();
-        return branch ? ofOwn(call, name, gateways) : ofTenant(call, name, gateways);
+        // A branch has a password of its own, and a limited key gets a login for one database. Only a database that
+        // does not exist yet, or a server without branches, leaves the tenant's password.
+        boolean own = describe(call, name).filter(found -> found.has("parent")).isPresent();
+        return own ? ofOwn(call, name, gateways) : ofTenant(call, name, gateways);
     }
 
     /** Takes one request less than {@link #of}, for a database that is known to exist. */

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -25,6 +26,9 @@ final class EachAccess {
     /** A line needs some time from the server to the catalog. */
     private static final Duration LOG_DELAY = Duration.ofSeconds(3);
 
+    /** No work begins in the last seconds of a limited key, however fast the earlier work was. */
+    private static final Duration LEAST_TIME_LEFT = Duration.ofSeconds(10);
+
     private static final int TOO_MANY_REQUESTS = 429;
 
     private static final String NOW = "SELECT pg_catalog.to_char(pg_catalog.timezone('UTC',"
@@ -35,6 +39,11 @@ final class EachAccess {
 
     /** Whether the server has refused to let a database sleep early, as it then does for all. */
     private final AtomicBoolean staysAwake = new AtomicBoolean();
+
+    private final AtomicLong longestWorkNanos = new AtomicLong();
+
+    private boolean knowsKey;
+    private Optional<LimitedKey> limitedKey = Optional.empty();
 
     EachAccess(Call call, Progress progress) {
         this.call = call;
@@ -59,6 +68,7 @@ final class EachAccess {
 
     /** Gives the work the database's present name and fields, unless it was deleted since it was listed. */
     EachResult ifExists(Selected database, BiFunction<DatabaseName, Json, EachResult> work) {
+        requireTimeLeft();
         String path = database.name().listPath() + Api.path(database.id());
         Optional<Json> found = Watch.until(
                         call,
@@ -70,9 +80,42 @@ final class EachAccess {
         if (found.isEmpty()) {
             return EachResult.of(database, Status.DELETED);
         }
-        return found.get().isNull("import")
-                ? work.apply(Selected.of(found.get()).name(), found.get())
-                : EachResult.failed(database, "its import is unfinished");
+        if (!found.get().isNull("import")) {
+            return EachResult.failed(database, "its import is unfinished");
+        }
+        long began = System.nanoTime();
+        EachResult result = work.apply(Selected.of(found.get()).name(), found.get());
+        longestWorkNanos.accumulateAndGet(System.nanoTime() - began, Math::max);
+        return result;
+    }
+
+    /** The key's expiry would end a run's sessions, and leave a migration half done. */
+    private void requireTimeLeft() {
+        Duration needed = LEAST_TIME_LEFT.plusNanos(2 * longestWorkNanos.get());
+        limitedKey().filter(key -> key.endsWithin(needed)).ifPresent(key -> {
+            throw Failure.notAllowed("not begun, because the API key expires at %s: continue with a new key"
+                    .formatted(key.expiresAt().orElseThrow()));
+        });
+    }
+
+    private synchronized Optional<LimitedKey> limitedKey() {
+        if (!knowsKey) {
+            limitedKey = patiently(() -> LimitedKey.of(call.api()));
+            knowsKey = true;
+        }
+        return limitedKey;
+    }
+
+    /** Returns the tenant's user, with its password if the key sees that. */
+    EachLogins tenantLogin(DatabaseName database) {
+        boolean limited = limitedKey().isPresent();
+        return patiently(() -> limited
+                ? new EachLogins(
+                        call.api()
+                                .get(Api.path("v2", "tenants", database.tenant()))
+                                .text("pg_user"),
+                        List.of())
+                : EachLogins.of(Dsn.ofTenant(call, database, Optional.empty())));
     }
 
     /** A proxy can answer 404 while the platform is away, and that must not count as a deletion. */

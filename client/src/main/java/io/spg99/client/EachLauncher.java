@@ -51,7 +51,7 @@ final class EachLauncher implements AutoCloseable {
     private final Optional<Duration> limit;
 
     /** The login of each tenant, by its name. */
-    private final Map<String, Dsn> tenants = new ConcurrentHashMap<>();
+    private final Map<String, EachLogins> tenants = new ConcurrentHashMap<>();
 
     /** The variables of which the user has been told that programs lack them. */
     private final Set<String> withheld = ConcurrentHashMap.newKeySet();
@@ -119,9 +119,8 @@ final class EachLauncher implements AutoCloseable {
     Launch prepare(UserProgram program, ProgramInput input, DatabaseName original, DatabaseName target) {
         boolean rehearses = !target.equals(original);
         Dsn dsn = access.dsn(target);
-        Dsn ofTenant = tenants.computeIfAbsent(
-                original.tenant(), any -> access.patiently(() -> Dsn.ofTenant(call, original, Optional.empty())));
-        EachLogins logins = EachLogins.of(ofTenant, rehearses ? access.dsn(original) : dsn, dsn);
+        EachLogins logins = tenants.computeIfAbsent(original.tenant(), any -> access.tenantLogin(original))
+                .and(rehearses ? access.dsn(original) : dsn, dsn);
         if (program.words().stream().anyMatch(word -> logins.areIn("", word))) {
             throw new TransferFailure("the program's arguments have a login of the tenant, so every run would use the"
                     + " same database: use single quotes, as in sh -c 'tool \"$DATABASE_URL\"'");

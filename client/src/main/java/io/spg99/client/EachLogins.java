@@ -17,11 +17,14 @@ record EachLogins(String user, List<String> passwords) {
     /** A shorter password can be a word such as "postgres", which other variables have by chance. */
     private static final int UNMISTAKABLE = 16;
 
-    static EachLogins of(Dsn tenant, Dsn original, Dsn target) {
+    static EachLogins of(Dsn tenant) {
+        return new EachLogins(tenant.user(), forms(tenant).toList());
+    }
+
+    EachLogins and(Dsn original, Dsn target) {
         return new EachLogins(
-                tenant.user(),
-                Stream.of(tenant, original, target)
-                        .flatMap(EachLogins::forms)
+                user,
+                Stream.concat(passwords.stream(), Stream.of(original, target).flatMap(EachLogins::forms))
                         .distinct()
                         .toList());
     }
@@ -44,9 +47,10 @@ record EachLogins(String user, List<String> passwords) {
                         .anyMatch(known -> text.contains(":" + known + "@") || text.contains("assword=" + known));
     }
 
-    /** The passwords of the other branches are not known, but all have the tenant's user. */
+    /** The passwords of other branches and of logins that end are not known, but their users show the tenant. */
     private boolean hasUserWithPassword(String text) {
-        return Pattern.compile("://%1$s:[\\w-]|\\buser=%1$s\\b.*\\bpassword=[\\w-]".formatted(Pattern.quote(user)))
+        return Pattern.compile("://%1$s:[\\w-]|\\buser=%1$s\\b.*\\bpassword=[\\w-]"
+                        .formatted("(?:spg99_\\p{XDigit}+\\.)?" + Pattern.quote(user)))
                 .matcher(text)
                 .find();
     }

@@ -25,6 +25,10 @@ final class ExportCommand {
         Moment moment = Moment.of(call);
         // A machine without any programs fails before it has created a branch.
         ClientPrograms.find(call.environment(), PostgresVersions.BUNDLED);
+        LimitedKey.transfer(call, "export", () -> export(call, name, moment, path));
+    }
+
+    private static void export(Call call, DatabaseName name, Moment moment, String path) throws IOException {
         Progress progress = ImportCommand.progress(call.caller());
         try (ExportBranch branch = new ExportBranch(call);
                 NewFile file = NewFile.begin(call.caller().directory().resolve(path), call.has("--force"))) {

@@ -40,7 +40,7 @@ final class FollowCommands {
         }
     }
 
-    private static void begin(Call call, Endpoint endpoint, Progress progress) {
+    private static void begin(Call call, Endpoint endpoint, Progress progress) throws IOException {
         ImportOptions options = ImportCommand.options(call);
         ServerSource server = new ServerSource(endpoint, options, call.environment());
         try (LiveSource source = new LiveSource(server, options, refusal(call, endpoint))) {
@@ -48,9 +48,11 @@ final class FollowCommands {
                 ImportCommand.printFindings(call, server.description(), ImportCommand.check(call, source));
                 return;
             }
-            Import.Result result = source.begin(new ImportApi(call), progress);
-            progress.say("Copied %s in %s. Following goes on after this command ends."
-                    .formatted(Plural.of(result.rows(), "row"), Plural.of(result.tables(), "table")));
+            LimitedKey.transfer(call, "import", () -> {
+                Import.Result result = source.begin(new ImportApi(call), progress);
+                progress.say("Copied %s in %s. Following goes on after this command ends."
+                        .formatted(Plural.of(result.rows(), "row"), Plural.of(result.tables(), "table")));
+            });
         }
         showLag(call, Optional.of(endpoint), progress);
     }
@@ -112,12 +114,19 @@ final class FollowCommands {
         }
         // A key that may not read the connection string must fail before the cutover, not after it.
         Dsn dsn = Dsn.of(call);
+        Optional<LimitedKey> limited = LimitedKey.of(call.api());
+        limited.ifPresent(key -> key.requireOwner("a cutover"));
         try {
             following.cutOver(call.patience());
         } catch (TimedOut e) {
             throw Failure.waitedInVain(String.valueOf(e.getMessage()));
         } finally {
             ImportCommand.clearStatus(call.caller());
+        }
+        if (limited.isPresent()) {
+            call.say(
+                    "This connection string has a login that ends, so do not give it to the application. 'spg99 dsn %s' prints one that stays if the key is lasting."
+                            .formatted(call.database()));
         }
         String uri = dsn.printedUri(call);
         call.output().text(uri, Json.object().with("uri", uri));

@@ -53,9 +53,11 @@ final class ImportCommand {
                 return;
             }
             Progress progress = progress(call.caller());
-            Import.Result result = Import.run(source, platform, options, progress);
-            new ImportedJobs(call, progress).afterImport();
-            printResult(call, progress, result, Duration.ofNanos(System.nanoTime() - began));
+            LimitedKey.transfer(call, "import", () -> {
+                Import.Result result = Import.run(source, platform, options, progress);
+                new ImportedJobs(call, progress).afterImport();
+                printResult(call, progress, result, Duration.ofNanos(System.nanoTime() - began));
+            });
         } finally {
             clearStatus(call.caller());
         }

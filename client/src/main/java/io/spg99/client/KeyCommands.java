@@ -32,8 +32,10 @@ final class KeyCommands {
                                         + "; or all (default: read-only).")
                         .option("--expires TIME", "When it expires: a date, a time, or a duration such as 30d.")
                         .option("--sql ACCESS", "Limit it to logins that end, with none, read, owner or role:NAME.")
-.option("--lasting", "With --sql owner: let it see stored passwords and create keys.")
-.examples( "monitoring", "analyst --tenant acme --sql read --expires 30d",
+                        .option("--lasting", "With --sql owner: let it see stored passwords and create keys.")
+                        .examples(
+                                "monitoring",
+                                "analyst --tenant acme --sql read --expires 30d",
                                 "deploy --tenant acme --can create_db,delete --expires 30d",
                                 "ci --branches-of acme/shop"),
                 Command.of("key revoke", "ID", "Revoke an API key immediately.", KeyCommands::revoke)
@@ -50,15 +52,16 @@ final class KeyCommands {
 
     private static void list(Call call) {
         List<Json> keys = call.api().all("/v2/keys");
-List<String> columns = new ArrayList<>(List.of("ID=id", "NAME=name", "SCOPE=scope", "TENANT=tenant", "BRANCHES OF=database", "MAY=permissions"));
-if (keys.stream().anyMatch(key -> !key.isNull("sql"))) {
-columns.addAll(List.of("SQL=sql", "LASTING=lasting"));
-}
-if (keys.stream().anyMatch(key -> !key.isNull("person"))) {
-columns.add("PERSON=person");
-}
-columns.addAll(List.of("LAST USED=last_used_at", "EXPIRES=expires_at"));
-call.printList(keys, columns.toArray(String[]::new));
+        List<String> columns = new ArrayList<>(List.of(
+                "ID=id", "NAME=name", "SCOPE=scope", "TENANT=tenant", "BRANCHES OF=database", "MAY=permissions"));
+        if (keys.stream().anyMatch(key -> !key.isNull("sql"))) {
+            columns.addAll(List.of("SQL=sql", "LASTING=lasting"));
+        }
+        if (keys.stream().anyMatch(key -> !key.isNull("person"))) {
+            columns.add("PERSON=person");
+        }
+        columns.addAll(List.of("LAST USED=last_used_at", "EXPIRES=expires_at"));
+        call.printList(keys, columns.toArray(String[]::new));
     }
 
     private static void create(Call call) {
@@ -73,10 +76,10 @@ call.printList(keys, columns.toArray(String[]::new));
         call.value("--can").ifPresent(words -> body.with("permissions", permissions(words, call.has("--tenant"))));
         call.value("--expires").ifPresent(text -> body.with("expires_at", Times.future("--expires", text)));
         call.value("--sql").ifPresent(access -> body.with("sql", access.strip()));
-if (call.has("--lasting")) {
-body.with("lasting", true);
-}
-call.printOne(call.api().post("/v2/keys", body));
+        if (call.has("--lasting")) {
+            body.with("lasting", true);
+        }
+        call.printOne(call.api().post("/v2/keys", body));
         call.say("The secret is not shown again.");
     }
 

@@ -75,9 +75,15 @@ final class TenantCommands {
         Json body = Json.object().with("name", name);
         call.value(LOCALE_OPTION).ifPresent(locale -> body.with(LOCALE, locale));
         Json made = call.api().post("/v2/tenants", body);
+        String password = whoSeesPassword(made, name, "its");
         call.printOne(withoutSecrets(made));
-        call.say("'spg99 tenant credentials %s' shows its password. 'spg99 db create %s/DB' creates a database."
-                .formatted(name, name));
+        call.say("%s 'spg99 db create %s/DB' creates a database.".formatted(password, name));
+    }
+
+    private static String whoSeesPassword(Json answer, String tenant, String which) {
+        return answer.has("pg_password")
+                ? "'spg99 tenant credentials %s' shows %s password.".formatted(tenant, which)
+                : "Only a lasting key can see %s password.".formatted(which);
     }
 
     private static void set(Call call) {
@@ -117,7 +123,9 @@ final class TenantCommands {
         call.api().get(path(call));
         call.confirm("Give tenant %s on %s a new password? New connections with the old one are refused."
                 .formatted(call.argument(0), call.serverUrl()));
-        call.printOne(withoutSecrets(call.api().post(path(call) + "/credentials/rotate", Json.NULL)));
-        call.say("'spg99 tenant credentials %s' shows the new password.".formatted(call.argument(0)));
+        Json rotated = call.api().post(path(call) + "/credentials/rotate", Json.NULL);
+        String password = whoSeesPassword(rotated, call.argument(0), "the new");
+        call.printOne(withoutSecrets(rotated));
+        call.say(password);
     }
 }

@@ -96,11 +96,18 @@ public final class ApiKeys {
     }
 
     /** A key with limits needs {@link Feature#LIMITED_KEYS}. */
-    public CompletionStage<NewApiKey> create(String name, Scope scope, Optional<Tenant> tenant, Set<Permission> permissions, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
+    public CompletionStage<NewApiKey> create(
+            String name,
+            Scope scope,
+            Optional<Tenant> tenant,
+            Set<Permission> permissions,
+            Optional<Instant> expiresAt,
+            Optional<ApiKey.Limits> limits) {
         if ((scope == Scope.TENANT) != tenant.isPresent()) {
             throw new IllegalArgumentException("a tenant belongs to scope tenant alone: scope=" + scope);
         }
-        return store(key(name, scope, tenant, permissions, expiresAt, Optional.empty(), limits)); }
+        return store(key(name, scope, tenant, permissions, expiresAt, Optional.empty(), limits));
+    }
 
     /** Creates a key for branches of {@code parent}. Its permissions apply only to those branches. */
     public CompletionStage<NewApiKey> createBranchKey(
@@ -108,14 +115,20 @@ public final class ApiKeys {
         return createBranchKey(name, tenant, parent, expiresAt, Optional.empty());
     }
 
-    public CompletionStage<NewApiKey> createBranchKey(String name, Tenant tenant, DatabaseSpec parent, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
+    public CompletionStage<NewApiKey> createBranchKey(
+            String name,
+            Tenant tenant,
+            DatabaseSpec parent,
+            Optional<Instant> expiresAt,
+            Optional<ApiKey.Limits> limits) {
         return store(key(
                 name,
                 Scope.BRANCHES,
                 Optional.of(tenant),
                 Set.of(Permission.CAN_CREATE_DB, Permission.CAN_SCALE, Permission.CAN_DELETE),
                 expiresAt,
-                Optional.of(new ApiKey.Parent(parent.databaseId(), parent.name())), limits));
+                Optional.of(new ApiKey.Parent(parent.databaseId(), parent.name())),
+                limits));
     }
 
     private CompletionStage<NewApiKey> store(ApiKey key) {
@@ -132,7 +145,8 @@ public final class ApiKeys {
             Optional<Tenant> tenant,
             Set<Permission> permissions,
             Optional<Instant> expiresAt,
-            Optional<ApiKey.Parent> parent, Optional<ApiKey.Limits> limits) {
+            Optional<ApiKey.Parent> parent,
+            Optional<ApiKey.Limits> limits) {
         return new ApiKey(
                 secrets.id(),
                 name,
@@ -142,7 +156,10 @@ public final class ApiKeys {
                 permissions,
                 clock.instant(),
                 expiresAt,
-                Optional.empty(), parent, limits, Optional.empty());
+                Optional.empty(),
+                parent,
+                limits,
+                Optional.empty());
     }
 
     static void insert(Connection connection, ApiKey key, String secret, String onConflict) throws SQLException {

@@ -14,7 +14,10 @@ record AccountRoutes(Catalog catalog) {
     List<Route> routes() {
         return List.of(
                 Route.get("/v2/account", this::get).accountWide(),
-                Route.post("/v2/account/contact", this::contact).forAdmins().forLimitedKeys().body(List.of("email", "name", "company")));
+                Route.post("/v2/account/contact", this::contact)
+                        .forAdmins()
+                        .forLimitedKeys()
+                        .body(List.of("email", "name", "company")));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {

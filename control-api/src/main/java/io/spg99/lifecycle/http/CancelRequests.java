@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
@@ -14,6 +13,7 @@ import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.Rights;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.operation.Use;
 import io.spg99.storage.thread.Delay;
 import io.spg99.storage.wal.SafekeeperGroup;

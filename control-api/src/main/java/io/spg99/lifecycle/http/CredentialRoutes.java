@@ -1,17 +1,17 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
-import io.spg99.lifecycle.catalog.SqlLogins;
-import io.spg99.lifecycle.catalog.ApiKey;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.gateway.wire.Protocol;
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.SqlLogins;
 import io.spg99.lifecycle.model.ConnectionLines;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,10 @@ final class CredentialRoutes {
         String path = "/v2/tenants/{tenant}/dbs/{database}/credentials";
         return List.of(
                 Route.get(path, this::get).forBranchKeys().needsSql(SqlNeed.ANY),
-                Route.post(path + "/rotate", this::rotate).forBranchKeys().needs(Permission.CAN_CREATE_DB).forLimitedKeys(SqlNeed.OWNER));
+                Route.post(path + "/rotate", this::rotate)
+                        .forBranchKeys()
+                        .needs(Permission.CAN_CREATE_DB)
+                        .forLimitedKeys(SqlNeed.OWNER));
     }
 
     /** Returns the fields with which the key's holder connects to the database. They contain a password. */
@@ -103,8 +106,9 @@ final class CredentialRoutes {
             return catalog.branchPasswords()
                     .rotate(database)
                     .thenApply(found -> found.orElseThrow(Refused::noDatabase))
-.thenCompose(rotated -> key.seesPasswords() ? completedStage(json(database, rotated)) : ending(key, database))
-.thenApply(this::answer);
+                    .thenCompose(rotated ->
+                            key.seesPasswords() ? completedStage(json(database, rotated)) : ending(key, database))
+                    .thenApply(this::answer);
         });
     }
 

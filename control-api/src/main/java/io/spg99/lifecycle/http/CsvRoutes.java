@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.operation.SqlNeed;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.sql.CsvExport;
 import io.spg99.lifecycle.sql.CsvImport;
 import io.spg99.lifecycle.sql.SqlEgress;
@@ -59,7 +58,8 @@ final class CsvRoutes {
                 Route.post(
                                 database + "/export",
                                 request -> sql.tenantLogin(request).thenCompose(login -> export(request, login)))
-                        .needsSql(SqlNeed.ANY).query("exact")
+                        .needsSql(SqlNeed.ANY)
+                        .query("exact")
                         .body(List.of(SqlBody.QUERY, SqlBody.PARAMS))
                         .raw(),
                 Route.post(

@@ -110,7 +110,9 @@ final class DatabaseRoutes {
         boolean start = body.bool("start_immediately").orElse(false)
                 || body.scale("initial_scale").orElse(false);
         NewDatabase wanted = newDatabase(request, body.name("name"), start);
-        return operations.create(request.asCaller(), wanted).thenCompose(created -> answer(request.key(), wanted, created));
+        return operations
+                .create(request.asCaller(), wanted)
+                .thenCompose(created -> answer(request.key(), wanted, created));
     }
 
     private NewDatabase newDatabase(ApiRequest request, String name, boolean start) {
@@ -132,7 +134,9 @@ final class DatabaseRoutes {
         StatusCode status = created.isNew() ? StatusCodes.CREATED : StatusCodes.OK;
         return wanted.contents() instanceof NewDatabase.Empty
                 ? answers.of(status, created.applied(), Map.of())
-                : credentials.fields(key, created.spec()).thenCompose(login -> answers.of(status, created.applied(), login));
+                : credentials
+                        .fields(key, created.spec())
+                        .thenCompose(login -> answers.of(status, created.applied(), login));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {

@@ -1,11 +1,9 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.diff.PgDump;
 import io.spg99.lifecycle.diff.SchemaDiff;
@@ -21,6 +19,7 @@ import io.spg99.lifecycle.operation.BranchKeyRules;
 import io.spg99.lifecycle.operation.Checks;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.Sources;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.time.ClusterClock;

@@ -56,13 +56,15 @@ final class GroupRoutes {
         return List.of(
                 Route.get(GROUPS, this::list).accountWide(),
                 forOperators(
-                        HttpMethods.POST,
-                        one + "/drain",
-                        request -> change(request, Optional.of(LongOperation.Kind.GROUP_DRAIN), groups::drain)).forLimitedKeys(),
+                                HttpMethods.POST,
+                                one + "/drain",
+                                request -> change(request, Optional.of(LongOperation.Kind.GROUP_DRAIN), groups::drain))
+                        .forLimitedKeys(),
                 forOperators(
-                        HttpMethods.POST,
-                        one + "/undrain",
-                        request -> change(request, Optional.empty(), groups::undrain)).forLimitedKeys(),
+                                HttpMethods.POST,
+                                one + "/undrain",
+                                request -> change(request, Optional.empty(), groups::undrain))
+                        .forLimitedKeys(),
                 forOperators(
                                 HttpMethods.POST,
                                 one + "/recover",
@@ -70,7 +72,8 @@ final class GroupRoutes {
                                         request,
                                         Optional.of(LongOperation.Kind.GROUP_RECOVERY),
                                         group -> groups.recover(group, request.flag("force"))))
-                        .query("force").forLimitedKeys(),
+                        .query("force")
+                        .forLimitedKeys(),
                 forOperators(HttpMethods.DELETE, one, this::remove).forLimitedKeys(),
                 Route.post("/v2/tenants/{tenant}/dbs/{database}/move", this::move)
                         .accountWide()

@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -24,7 +24,8 @@ record ImportRoutes(Catalog catalog, DatabaseOperations operations) {
 
     List<Route> routes() {
         return List.of(Route.put("/v2/tenants/{tenant}/dbs/{database}/import-status", this::report)
-                .needs(Permission.CAN_CREATE_DB).forLimitedKeys(SqlNeed.OWNER)
+                .needs(Permission.CAN_CREATE_DB)
+                .forLimitedKeys(SqlNeed.OWNER)
                 .body(List.of(DATABASE_ID, STATUS, ERROR)));
     }
 

@@ -1,15 +1,15 @@
 package io.spg99.lifecycle.http;
 
-import java.util.Optional;
-import java.util.Set;
-import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.operation.BranchKeyRules;
 import io.spg99.lifecycle.operation.Rights;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /** Checks whether a key may use a route. {@link Targets} decides which tenants the key sees. */
 final class KeyRights {

@@ -1,7 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.SqlLogins;
-import io.spg99.lifecycle.catalog.SqlAccess;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
@@ -10,6 +8,8 @@ import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewApiKey;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.catalog.SqlAccess;
+import io.spg99.lifecycle.catalog.SqlLogins;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Operation;
@@ -49,7 +49,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return List.of(
                 Route.post("/v2/keys", this::create)
                         .forAdmins()
-                        .body(List.of("name", "scope", "tenant", "database", "permissions", "expires_at", SQL, LASTING)),
+                        .body(List.of(
+                                "name", "scope", "tenant", "database", "permissions", "expires_at", SQL, LASTING)),
                 Route.post("/v2/admin-keys", this::recover).open().body(List.of("name")),
                 Route.get("/v2/keys", this::list).accountWide().query("limit", "offset"),
                 Route.get("/v2/keys/{key}", this::get).forBranchKeys(),
@@ -73,7 +74,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         Optional<Instant> expiresAt = body.expiry("expires_at");
         Scope scope = body.word("scope", Scope::parse, SCOPES).orElse(defaultScope(body));
         Optional<ApiKey.Limits> limits = limits(body);
-if (scope == Scope.BRANCHES) { return createBranchKey(body, name, expiresAt, limits).thenApply(KeyRoutes::created);
+        if (scope == Scope.BRANCHES) {
+            return createBranchKey(body, name, expiresAt, limits).thenApply(KeyRoutes::created);
         }
         if (body.has("database")) {
             throw ApiError.field("database", "is allowed only with scope branches: remove it, or change the scope");
@@ -89,14 +91,21 @@ if (scope == Scope.BRANCHES) { return createBranchKey(body, name, expiresAt, lim
                     "a key for one tenant cannot have can_create_tenant: leave it out, or use scope account");
         }
         return tenant(scope, body)
-                .thenCompose(tenant -> requireFormat(limits).thenCompose(open -> services.catalog().apiKeys().create(name, scope, tenant, permissions, expiresAt, limits))) .thenApply(KeyRoutes::created); }
+                .thenCompose(tenant -> requireFormat(limits)
+                        .thenCompose(open -> services.catalog()
+                                .apiKeys()
+                                .create(name, scope, tenant, permissions, expiresAt, limits)))
+                .thenApply(KeyRoutes::created);
+    }
 
     private static Optional<ApiKey.Limits> limits(JsonBody body) {
         Optional<SqlAccess> sql = body.value(SQL, SqlAccess::parse, "must be none, read, owner, or role:NAME");
-        sql.filter(SqlAccess.Role.class::isInstance).flatMap(SqlLogins::whyImpossible).ifPresent(reason -> {
-throw ApiError.badField(SQL, reason);
-});
-Optional<Boolean> lasting = body.bool(LASTING);
+        sql.filter(SqlAccess.Role.class::isInstance)
+                .flatMap(SqlLogins::whyImpossible)
+                .ifPresent(reason -> {
+                    throw ApiError.badField(SQL, reason);
+                });
+        Optional<Boolean> lasting = body.bool(LASTING);
         if (sql.isEmpty() && lasting.equals(Optional.of(false))) {
             throw ApiError.field(LASTING, "can be false only for a limited key: add field \"sql\"");
         }
@@ -114,7 +123,8 @@ Optional<Boolean> lasting = body.bool(LASTING);
         return body.has("tenant") ? Scope.TENANT : Scope.ACCOUNT;
     }
 
-    private CompletionStage<NewApiKey> createBranchKey(JsonBody body, String name, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
+    private CompletionStage<NewApiKey> createBranchKey(
+            JsonBody body, String name, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
         if (!body.words("permissions", Permission::parse, PERMISSIONS).isEmpty()) {
             throw ApiError.badField(
                     "permissions", "a branch key has fixed permissions: leave out field \"permissions\"");
@@ -125,7 +135,8 @@ Optional<Boolean> lasting = body.bool(LASTING);
         return tenant(Scope.BRANCHES, body)
                 .thenApply(Optional::orElseThrow)
                 .thenCompose(tenant -> parent(tenant, database)
-                        .thenCompose(parent -> services.require(Feature.BRANCH_KEYS).thenCompose(open -> requireFormat(limits))
+                        .thenCompose(parent -> services.require(Feature.BRANCH_KEYS)
+                                .thenCompose(open -> requireFormat(limits))
                                 .thenCompose(open -> services.catalog()
                                         .apiKeys()
                                         .createBranchKey(name, tenant, parent, expiresAt, limits))));

@@ -95,9 +95,12 @@ final class NodeRoutes {
                 Route.post("/v2/nodes", this::join)
                         .open()
                         .body(List.of("token", "roles", "host", "gateway_host", "requests")),
-                forOperators(HttpMethods.POST, "/v2/nodes/{node}/drain", request -> change(request, Change.DRAIN)).forLimitedKeys(),
-                forOperators(HttpMethods.POST, "/v2/nodes/{node}/undrain", request -> change(request, Change.UNDRAIN)).forLimitedKeys(),
-                forOperators(HttpMethods.DELETE, "/v2/nodes/{node}", request -> change(request, Change.REMOVE)).forLimitedKeys());
+                forOperators(HttpMethods.POST, "/v2/nodes/{node}/drain", request -> change(request, Change.DRAIN))
+                        .forLimitedKeys(),
+                forOperators(HttpMethods.POST, "/v2/nodes/{node}/undrain", request -> change(request, Change.UNDRAIN))
+                        .forLimitedKeys(),
+                forOperators(HttpMethods.DELETE, "/v2/nodes/{node}", request -> change(request, Change.REMOVE))
+                        .forLimitedKeys());
     }
 
     /** Returns a route that changes the cluster. It needs a global key with all permissions. */

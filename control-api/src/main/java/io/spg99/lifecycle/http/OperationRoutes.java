@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -11,6 +10,7 @@ import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;

@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.operation.Found;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,9 +22,12 @@ record RequiredScriptRoutes(ApiServices services) {
                 Route.get(path, request -> databaseId(request).thenCompose(this::show))
                         .needsSql(SqlNeed.READING_ALL),
                 Route.put(path, this::set)
-                        .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE).forLimitedKeys(SqlNeed.OWNER)
+                        .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE)
+                        .forLimitedKeys(SqlNeed.OWNER)
                         .body(List.of(SQL)),
-                Route.delete(path, this::remove).needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE).forLimitedKeys(SqlNeed.OWNER));
+                Route.delete(path, this::remove)
+                        .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE)
+                        .forLimitedKeys(SqlNeed.OWNER));
     }
 
     private CompletionStage<HttpResponse> set(ApiRequest request) {

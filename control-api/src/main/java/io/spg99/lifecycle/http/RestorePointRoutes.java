@@ -34,7 +34,10 @@ record RestorePointRoutes(ApiServices services) {
         String one = all + "/{point}";
         return List.of(
                 Route.get(all, this::list),
-                Route.post(all, this::create).needs(Permission.CAN_CREATE_DB).forLimitedKeys().body(List.of(NAME, AT, EXPIRY)),
+                Route.post(all, this::create)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .forLimitedKeys()
+                        .body(List.of(NAME, AT, EXPIRY)),
                 Route.get(one, this::show),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .needs(Permission.CAN_DELETE)
@@ -45,7 +48,8 @@ record RestorePointRoutes(ApiServices services) {
                 Route.delete(
                                 "/v2/tenants/{tenant}/dbs/{database}/migration-point",
                                 request -> askOne(request, Sources.BEFORE_MIGRATION, PointRequest.Delete::new))
-                        .needs(Permission.CAN_CREATE_DB).forLimitedKeys());
+                        .needs(Permission.CAN_CREATE_DB)
+                        .forLimitedKeys());
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {

@@ -1,9 +1,8 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.RoleReach;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -20,9 +20,13 @@ record RotationRoutes(Optional<KeyRotation> rotation) {
         return List.of(
                 Route.get("/v2/rotation", this::status).accountWide(),
                 Route.post("/v2/rotation/master-key", this::masterKey)
-                        .forAdmins().forLimitedKeys()
+                        .forAdmins()
+                        .forLimitedKeys()
                         .body(List.of("replaces")),
-                Route.post("/v2/rotation/ca", this::ca).forAdmins().forLimitedKeys().body(List.of("step")));
+                Route.post("/v2/rotation/ca", this::ca)
+                        .forAdmins()
+                        .forLimitedKeys()
+                        .body(List.of("step")));
     }
 
     private CompletionStage<HttpResponse> status(ApiRequest request) {

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.operation.Use;
 import java.util.HashMap;
 import java.util.List;
@@ -58,7 +58,17 @@ record Route(
     }
 
     static Route of(HttpMethod method, String pattern, Handler handler) {
-        return new Route(method, pattern, Access.KEY, Set.of(), List.of(), Optional.empty(), false, false, Optional.empty(), handler);
+        return new Route(
+                method,
+                pattern,
+                Access.KEY,
+                Set.of(),
+                List.of(),
+                Optional.empty(),
+                false,
+                false,
+                Optional.empty(),
+                handler);
     }
 
     static Route get(String pattern, Handler handler) {
@@ -100,7 +110,8 @@ record Route(
     }
 
     Route needs(Permission... permissions) {
-        return new Route(method, pattern, access, Set.of(permissions), query, body, isRaw, mayBeEmpty, limited, handler);
+        return new Route(
+                method, pattern, access, Set.of(permissions), query, body, isRaw, mayBeEmpty, limited, handler);
     }
 
     /** Admits a limited key with the permissions. The handler must give it nothing that outlives it. */
@@ -125,16 +136,20 @@ record Route(
     /** Takes the rights from the table of the operations. */
     Route rightsOf(Use... uses) {
         Route route = Stream.of(uses).allMatch(Use::admitsBranchKeys) ? forBranchKeys() : this;
-        return route.forLimitedKeys().needs(
-                Stream.of(uses).flatMap(use -> use.permissions().stream()).toArray(Permission[]::new));
+        return route.forLimitedKeys()
+                .needs(Stream.of(uses)
+                        .flatMap(use -> use.permissions().stream())
+                        .toArray(Permission[]::new));
     }
 
     Route query(String... parameters) {
-        return new Route(method, pattern, access, needs, List.of(parameters), body, isRaw, mayBeEmpty, limited, handler);
+        return new Route(
+                method, pattern, access, needs, List.of(parameters), body, isRaw, mayBeEmpty, limited, handler);
     }
 
     Route body(List<String> fields) {
-        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, mayBeEmpty, limited, handler);
+        return new Route(
+                method, pattern, access, needs, query, Optional.of(fields), isRaw, mayBeEmpty, limited, handler);
     }
 
     Route optionalBody(List<String> fields) {

@@ -1,15 +1,14 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.compute.job.JobObstacle;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Page;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.job.CronTables;
 import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.SqlNeed;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;

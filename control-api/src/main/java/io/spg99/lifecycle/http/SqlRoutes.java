@@ -1,15 +1,14 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.gateway.login.TenantDirectory;
-import io.spg99.lifecycle.operation.Targets;
-import io.spg99.lifecycle.operation.Target;
-import io.spg99.lifecycle.catalog.Credentials;
-import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.SqlNeed;
+import io.spg99.lifecycle.operation.Target;
+import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlEgress;
 import io.spg99.lifecycle.sql.SqlLogin;
@@ -176,31 +175,33 @@ final class SqlRoutes {
     CompletionStage<SqlLogin> tenantLogin(ApiRequest request) {
         Map<String, String> name = Map.of("application_name", applicationName(request));
         return (request.key().isLimited() ? endingLogin(request) : ownersLogin(request))
-.thenApply(login -> login.with(name).with(clientOption(request.address())))
-.exceptionallyCompose(failure -> refuse(request, failure));
-}
+                .thenApply(login -> login.with(name).with(clientOption(request.address())))
+                .exceptionallyCompose(failure -> refuse(request, failure));
+    }
 
-private CompletionStage<SqlLogin> ownersLogin(ApiRequest request) {
-return TenantRoutes.find(catalog, request)
-.thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
-.thenApply(found -> login(found.orElseThrow(Refused::noTenant), request.path("database")));
-}
+    private CompletionStage<SqlLogin> ownersLogin(ApiRequest request) {
+        return TenantRoutes.find(catalog, request)
+                .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
+                .thenApply(found -> login(found.orElseThrow(Refused::noTenant), request.path("database")));
+    }
 
-/** The Gateway enforces the key's SQL access, ends the session with the key, and logs the person. */
-private CompletionStage<SqlLogin> endingLogin(ApiRequest request) {
-ApiKey key = request.key();
-String named = request.path("database");
-String suffix = named.endsWith(TenantDirectory.READ_SUFFIX) ? TenantDirectory.READ_SUFFIX : "";
-Target target = new Target(request.path("tenant"), named.substring(0, named.length() - suffix.length()));
-return new Targets(catalog).contents(request.asCaller(), target)
-.thenApply(found -> found.row().spec())
-.thenCompose(database -> catalog.sqlLogins().shared(key, database, key.sql())
-.thenApply(issued -> login(issued.credentials(), database.name() + suffix)));
-}
+    /** The Gateway enforces the key's SQL access, ends the session with the key, and logs the person. */
+    private CompletionStage<SqlLogin> endingLogin(ApiRequest request) {
+        ApiKey key = request.key();
+        String named = request.path("database");
+        String suffix = named.endsWith(TenantDirectory.READ_SUFFIX) ? TenantDirectory.READ_SUFFIX : "";
+        Target target = new Target(request.path("tenant"), named.substring(0, named.length() - suffix.length()));
+        return new Targets(catalog)
+                .contents(request.asCaller(), target)
+                .thenApply(found -> found.row().spec())
+                .thenCompose(database -> catalog.sqlLogins()
+                        .shared(key, database, key.sql())
+                        .thenApply(issued -> login(issued.credentials(), database.name() + suffix)));
+    }
 
-private static SqlLogin login(Credentials credentials, String database) {
-return new SqlLogin(credentials.pgUser(), credentials.password(), database, Map.of());
-}
+    private static SqlLogin login(Credentials credentials, String database) {
+        return new SqlLogin(credentials.pgUser(), credentials.password(), database, Map.of());
+    }
 
     private static String applicationName(ApiRequest request) {
         if (request.header("Spg99-Wake").filter("background"::equals).isPresent()) {

@@ -1,9 +1,7 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.operation.SqlNeed;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.OperationRows;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.TableRestore;
 import io.spg99.lifecycle.catalog.TableRestoreRows;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -20,6 +18,7 @@ import io.spg99.lifecycle.operation.Checks;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Sources;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.table.TableCopy;
@@ -69,9 +68,7 @@ final class TableRestoreRoutes {
     List<Route> routes() {
         String list = "/v2/tenants/{tenant}/dbs/{database}/table-restores";
         return List.of(
-                Route.post(list, this::restore)
-                        .needsSql(SqlNeed.OWNER)
-                        .body(List.of(TABLE, AT, AS, ALLOW_PUBLISHED)),
+                Route.post(list, this::restore).needsSql(SqlNeed.OWNER).body(List.of(TABLE, AT, AS, ALLOW_PUBLISHED)),
                 Route.get(list + "/{restore}", this::show).needsSql(SqlNeed.READING_ALL));
     }
 

@@ -1,10 +1,9 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.operation.SqlNeed;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.gateway.wire.Protocol;
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Feature;
@@ -15,6 +14,7 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.KeyedSerializer;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.operation.Use;
 import io.spg99.settings.DatabaseSetting;
@@ -54,13 +54,17 @@ final class TenantRoutes {
                 Route.get("/v2/tenants", this::list).forBranchKeys().query("limit", "offset"),
                 Route.get("/v2/tenants/{tenant}", this::get),
                 Route.put("/v2/tenants/{tenant}", this::ensure).accountWide().needs(Permission.CAN_CREATE_TENANT),
-                Route.of(HttpMethods.PATCH, "/v2/tenants/{tenant}", this::change).needs(Permission.CAN_CREATE_DB).forLimitedKeys()
+                Route.of(HttpMethods.PATCH, "/v2/tenants/{tenant}", this::change)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .forLimitedKeys()
                         .body(List.of(LOCALE)),
                 Route.delete("/v2/tenants/{tenant}", this::delete)
                         .rightsOf(Use.DELETE_TENANT)
                         .query("cascade", DeletedDatabases.PURGE),
                 Route.get("/v2/tenants/{tenant}/credentials", this::credentials).needsSql(SqlNeed.OWNER),
-                Route.post("/v2/tenants/{tenant}/credentials/rotate", this::rotate).needs(Permission.CAN_CREATE_DB).forLimitedKeys(SqlNeed.OWNER));
+                Route.post("/v2/tenants/{tenant}/credentials/rotate", this::rotate)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .forLimitedKeys(SqlNeed.OWNER));
     }
 
     private CompletionStage<HttpResponse> create(ApiRequest request) {
@@ -125,8 +129,9 @@ final class TenantRoutes {
                 name,
                 () -> catalog.tenants()
                         .find(name)
-                        .thenCompose(
-                                found -> found.isPresent() ? describe(found.get()) : create(request.key(), name, Optional.empty())));
+                        .thenCompose(found -> found.isPresent()
+                                ? describe(found.get())
+                                : create(request.key(), name, Optional.empty())));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -199,7 +204,7 @@ final class TenantRoutes {
     /** A login that ends opens only one database, so a limited key gets none in place of the tenant's password. */
     private Map<String, Object> json(ApiKey key, Credentials credentials) {
         // Whoever creates a tenant with a key without limits gets its password, also without can_create_db.
-if (key.isLimited() && !key.seesPasswords()) {
+        if (key.isLimited() && !key.seesPasswords()) {
             return Map.of("pg_user", credentials.pgUser());
         }
         ConnectionLines lines = new ConnectionLines(

@@ -44,7 +44,8 @@ final class TimelineRoutes {
                 Route.get("/v2/timelines/unknown", this::list).accountWide(),
                 Route.post("/v2/timelines/{timeline}/adopt", this::adopt)
                         .accountWide()
-                        .needs(Permission.CAN_CREATE_DB).forLimitedKeys()
+                        .needs(Permission.CAN_CREATE_DB)
+                        .forLimitedKeys()
                         .body(ADOPT),
                 Route.delete("/v2/timelines/{timeline}", this::delete)
                         .accountWide()

@@ -36,7 +36,10 @@ record UsageRoutes(Catalog catalog) {
     List<Route> routes() {
         return List.of(
                 Route.get("/v2/account/usage", this::get).query("from", "to", "tenant", "limit"),
-                Route.post("/v2/account/plan", this::choose).forAdmins().forLimitedKeys().body(List.of("plan")));
+                Route.post("/v2/account/plan", this::choose)
+                        .forAdmins()
+                        .forLimitedKeys()
+                        .body(List.of("plan")));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {

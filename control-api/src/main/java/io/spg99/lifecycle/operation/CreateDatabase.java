@@ -84,7 +84,8 @@ final class CreateDatabase {
         if (request.contents() instanceof NewDatabase.Branch branch) {
             branch.from().requireMayPrepare(key);
         }
-        if (request.contents() instanceof NewDatabase.Empty empty && empty.importSource().isPresent()) {
+        if (request.contents() instanceof NewDatabase.Empty empty
+                && empty.importSource().isPresent()) {
             SqlNeed.OWNER.requireOfLimited(key, "an import");
         }
         if (key.isBranchKey() && !(request.contents() instanceof NewDatabase.Branch)) {

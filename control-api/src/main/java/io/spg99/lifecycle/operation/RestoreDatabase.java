@@ -29,7 +29,7 @@ record RestoreDatabase(OperationServices services) {
                             + " or \"from\" (which can contain \"at\") to reset it from another database");
         }
         request.from().ifPresent(from -> from.requireMayPrepare(key));
-request.at().ifPresent(at -> BranchKeyRules.requireField(key, AT));
+        request.at().ifPresent(at -> BranchKeyRules.requireField(key, AT));
         return services.targets()
                 .find(caller, request.target(), Use.RESTORE)
                 .thenCompose(found -> request.from().isPresent()

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.AuditEntry.Field;
+import io.spg99.lifecycle.catalog.SqlAccess;
 import io.spg99.lifecycle.operation.From;
 import io.spg99.settings.DatabaseSetting;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ final class AuditFields {
     private static final Set<String> SHOWN = Set.copyOf(DatabaseSetting.fieldsAnd("""
             allow_connections as at cascade check command database expires_at force from.at from.database gateway_host
             group host if_exists initial_scale is_template new_name owner permissions plan postgres_build postgres_version
-            profile purge roles safekeeper_group schema scope sql status step table""".split("\\s+")));
+            profile purge roles safekeeper_group schema scope status step table""".split("\\s+")));
 
     /** An entry has places of its own for these. */
     private static final Set<String> ELSEWHERE = Set.of("name", "tenant");
@@ -55,13 +56,18 @@ final class AuditFields {
     }
 
     private static Field accepted(String name, JsonNode value) {
-        if (value.isObject() || !(value.isBoolean() || SHOWN.contains(name))) {
+        if (value.isObject() || !(value.isBoolean() || SHOWN.contains(name) || isSqlAccess(name, value))) {
             return new Field(name, Optional.empty());
         }
         String text = value.isArray()
                 ? value.valueStream().map(JsonNode::asText).collect(Collectors.joining(", "))
                 : value.asText();
         return new Field(name, Optional.of(clean(text)));
+    }
+
+    /** A required script has the same name, and can have secrets. */
+    private static boolean isSqlAccess(String name, JsonNode value) {
+        return name.equals("sql") && SqlAccess.parse(value.asText()).isPresent();
     }
 
     /** Makes a user's text fit for an entry. */

@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.serialization.Serialization;
@@ -149,6 +150,11 @@ public final class Catalog implements AutoCloseable {
         return sql;
     }
 
+    /** For tests that look at the cache of logins. */
+    TenantLogins logins() {
+        return logins;
+    }
+
     public Tenants tenants() {
         return tenants;
     }
@@ -283,6 +289,11 @@ public final class Catalog implements AutoCloseable {
             @Override
             public void admitted(String user, Tenant role, String database) {
                 logins.admitted(user, role, database);
+            }
+
+            @Override
+            public CompletionStage<Set<String>> validLogins(Set<String> ids) {
+                return logins.valid(ids);
             }
 
             @Override

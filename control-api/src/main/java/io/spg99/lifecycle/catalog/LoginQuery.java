@@ -55,12 +55,17 @@ final class LoginQuery {
     private static final int MOST_CANDIDATES = 16;
 
     /** Describes {@code d}. A branch's own verifier is read only for the database that the login names. */
-    private static final String DATABASE = """
+    static final String DATABASE = """
             t.pg_user, d.name, d.id, d.view ->> 'pool_mode',
             (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
             EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
             d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
             EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)""";
+
+    /** Whether any role of {@code d} but its owner can log in. */
+    static final String HAS_OTHER_LOGINS = """
+            EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
+                OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND version <> '')""";
 
     private static final String WITH_ONE = text("=");
 
@@ -127,9 +132,7 @@ final class LoginQuery {
                      JOIN catalog.database d ON d.id = l.database_id
                 WHERE coalesce(l.valid_until > asked.now, true)
                     AND NOT EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id))
-            (SELECT %9$d AS kind, t.pg_user, t.verifier, p.verifier,
-                    EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
-                        OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND version <> ''), %3$s, %6$s
+            (SELECT %9$d AS kind, t.pg_user, t.verifier, p.verifier, %12$s, %3$s, %6$s
              FROM asked JOIN catalog.tenant t ON t.pg_user = asked.name AND NOT t.deleting
                   LEFT JOIN catalog.database d ON d.tenant_id = t.id AND d.name %2$s asked.database
                   LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = asked.database AND NOT %1$s)
@@ -156,7 +159,8 @@ final class LoginQuery {
                         MOST_CANDIDATES,
                         Kind.TENANT_USER.number(),
                         Kind.CANDIDATE.number(),
-                        Kind.OF_OTHER_DATABASE.number());
+                        Kind.OF_OTHER_DATABASE.number(),
+                        HAS_OTHER_LOGINS);
     }
 
     /**
@@ -237,7 +241,7 @@ final class LoginQuery {
         return new Tenant(role, verifier, databases, owner);
     }
 
-    private static Database database(ResultSet row) throws SQLException {
+    static Database database(ResultSet row) throws SQLException {
         return new Database(
                 row.getString(8),
                 poolMode(row.getString(9), PoolMode.TRANSACTION),

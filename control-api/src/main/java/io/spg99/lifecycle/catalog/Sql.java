@@ -241,6 +241,10 @@ final class Sql implements AutoCloseable {
         return PatientDataSource.panicIn(e).filter(WAL_WRITERS::contains).isPresent();
     }
 
+    boolean isClosed() {
+        return threads.isShutDown();
+    }
+
     @Override
     public void close() {
         threads.shutDown();

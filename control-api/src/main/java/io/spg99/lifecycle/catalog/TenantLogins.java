@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.gateway.login.TemporaryLogin;
+import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.gateway.wire.SqlError;
@@ -11,12 +13,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class TenantLogins {
 
-    private record Login(String user, String database) {}
+    private record Login(String user, String database) {
+        Optional<String> temporaryId() {
+            return TemporaryLogin.idIn(user);
+        }
+    }
 
     /** Who is known does not wait any longer than that for a catalog that may be away. */
     private static final Duration KNOWN_WAITS = Duration.ofMillis(500);
@@ -40,6 +48,8 @@ final class TenantLogins {
     private static final Duration LONGEST_EXPIRY_WAIT = Duration.ofSeconds(1);
 
     private static final Delay ASK_AGAIN = Delay.ofMillis(100);
+
+    private static final Delay REVIEW = Delay.of(Duration.ofSeconds(5));
 
     private static final String VISITORS = " A role with CREATEDB needs no GRANT, unless it has CREATEROLE, is a member"
             + " of a role, or its own database refuses an address that \"postgres\" allows.";
@@ -63,6 +73,14 @@ final class TenantLogins {
     private final Duration knownFor;
     private final Map<Login, Kept> kept;
 
+    /**
+     * The same for logins that end, which would otherwise displace the tenants. It is reviewed while it has entries, so
+     * that a login which has ended neither stays in memory nor works again in a later outage. Guarded by {@link #kept}.
+     */
+    private final Map<Login, Kept> temporary;
+
+    private boolean reviewing;
+
     /** The latest plain names that this node has stored. */
     private final Set<Login> plainNames;
 
@@ -72,6 +90,7 @@ final class TenantLogins {
         this.ttl = settings.directoryCacheTtl();
         this.knownFor = settings.directoryCacheKnown();
         this.kept = bounded(settings.directoryCacheSize());
+        this.temporary = bounded(settings.directoryCacheSize());
         this.plainNames =
                 Collections.synchronizedSet(Collections.newSetFromMap(bounded(settings.directoryCacheSize())));
     }
@@ -85,21 +104,101 @@ final class TenantLogins {
         };
     }
 
-    /** @param user a tenant, or a role of the database's */
+    /** @param user a tenant, a role of the database's, or a login that ends */
     CompletionStage<Optional<Tenant>> find(String user, String database) {
-        Login login = new Login(user, database);
+        if (TemporaryLogin.idIn(user).isEmpty()) {
+            return find(new Login(user, database));
+        }
+        CompletionStage<Optional<Tenant>> answer = find(new Login(user, ""));
+        reviewLater();
+        return answer.thenApply(found -> found.filter(tenant -> !hasExpired(tenant)));
+    }
+
+    private CompletionStage<Optional<Tenant>> find(Login login) {
         Instant now = clock.instant();
         Kept question;
         synchronized (kept) {
-            Kept before = kept.get(login);
+            Kept before = cacheOf(login).get(login);
             question = before != null && holds(before, now)
                     ? before
                     : ask(login, now, before == null ? Optional.empty() : before.known());
         }
         return question.known()
-                .filter(known -> known.since().plus(knownFor).isAfter(now) && !ClusterClock.isAhead(known.since(), now))
+                .filter(known -> isRecent(known, now))
                 .map(known -> orLast(question.answer(), known))
                 .orElse(question.answer());
+    }
+
+    private Map<Login, Kept> cacheOf(Login login) {
+        return login.temporaryId().isPresent() ? temporary : kept;
+    }
+
+    private boolean isRecent(Known known, Instant now) {
+        return known.since().plus(knownFor).isAfter(now) && !ClusterClock.isAhead(known.since(), now);
+    }
+
+    private boolean hasExpired(Tenant tenant) {
+        return tenant.temporary()
+                .filter(login -> login.hasExpiredAt(clock.instant()))
+                .isPresent();
+    }
+
+    /** Returns those IDs of logins that have not ended, and forgets the others. */
+    CompletionStage<Set<String>> valid(Set<String> ids) {
+        if (ids.isEmpty()) {
+            return CompletableFuture.completedStage(ids);
+        }
+        return sql.of(Requester.of("revoked logins"))
+                .transaction(connection -> TemporaryLoginQuery.valid(connection, ids, clock.instant()))
+                .thenApply(valid -> {
+                    synchronized (kept) {
+                        temporary
+                                .keySet()
+                                .removeIf(login -> login.temporaryId()
+                                        .filter(id -> ids.contains(id) && !valid.contains(id))
+                                        .isPresent());
+                    }
+                    return valid;
+                });
+    }
+
+    private void reviewLater() {
+        synchronized (kept) {
+            if (reviewing || temporary.isEmpty() || sql.isClosed()) {
+                return;
+            }
+            reviewing = true;
+        }
+        REVIEW.then(this::review).whenComplete((valid, failure) -> {
+            synchronized (kept) {
+                reviewing = false;
+            }
+            reviewLater();
+        });
+    }
+
+    private CompletionStage<Set<String>> review() {
+        Instant now = clock.instant();
+        Set<String> ids;
+        synchronized (kept) {
+            temporary
+                    .values()
+                    .removeIf(question -> question.answer().isDone()
+                            && question.known()
+                                    .filter(known -> isRecent(known, now) && !hasExpired(known.tenant()))
+                                    .isEmpty());
+            ids = temporary.keySet().stream()
+                    .flatMap(login -> login.temporaryId().stream())
+                    .collect(Collectors.toSet());
+        }
+        return valid(ids);
+    }
+
+    /** Returns how many logins that end are in memory. */
+    int temporaryCount() {
+        synchronized (kept) {
+            return temporary.size();
+        }
     }
 
     private boolean holds(Kept question, Instant now) {
@@ -114,8 +213,8 @@ final class TenantLogins {
                 .retry(() -> load(login), failure -> clock.instant().isBefore(end))
                 .toCompletableFuture();
         Kept question = new Kept(answer, now, known);
-        kept.remove(login);
-        kept.put(login, question);
+        cacheOf(login).remove(login);
+        cacheOf(login).put(login, question);
         answer.thenAccept(tenant -> answered(login, question, tenant.map(found -> new Known(found, now))))
                 .exceptionally(failure -> {
                     failed(login, question);
@@ -134,13 +233,13 @@ final class TenantLogins {
     /** What was written here meanwhile has removed the question: the answer may be older than that. */
     private void answered(Login login, Kept question, Optional<Known> known) {
         synchronized (kept) {
-            kept.replace(login, question, new Kept(question.answer(), question.asked(), known));
+            cacheOf(login).replace(login, question, new Kept(question.answer(), question.asked(), known));
         }
     }
 
     private void failed(Login login, Kept question) {
         synchronized (kept) {
-            kept.replace(login, question, new Kept(question.answer(), VOID, question.known()));
+            cacheOf(login).replace(login, question, new Kept(question.answer(), VOID, question.known()));
         }
     }
 
@@ -161,10 +260,12 @@ final class TenantLogins {
      */
     void written(@Nullable Throwable failure) {
         synchronized (kept) {
-            if (failure == null) {
-                kept.clear();
-            } else {
-                kept.replaceAll((user, question) -> new Kept(question.answer(), VOID, question.known()));
+            for (Map<Login, Kept> cache : List.of(kept, temporary)) {
+                if (failure == null) {
+                    cache.clear();
+                } else {
+                    cache.replaceAll((user, question) -> new Kept(question.answer(), VOID, question.known()));
+                }
             }
         }
     }
@@ -176,6 +277,13 @@ final class TenantLogins {
     }
 
     private CompletionStage<Optional<Tenant>> load(Login login) {
+        Optional<String> id = login.temporaryId();
+        if (id.isPresent()) {
+            // A tenant gets no more turns by making more logins.
+            return sql.ofTenant(TenantDirectory.holderOf(login.user(), "").tenant())
+                    .transaction(connection ->
+                            TemporaryLoginQuery.find(connection, id.get(), login.user(), clock.instant()));
+        }
         return sql.of(new Requester(login.user(), login.database()))
                 .transaction(connection -> LoginQuery.run(connection, login.user(), login.database()));
     }

@@ -121,6 +121,8 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
         json.put("database", client.database());
         json.put("database_id", client.databaseId());
         json.put("role", client.origin().role());
+        json.put("login_id", client.loginId());
+        json.put("person", client.person());
         json.put("address", client.origin().address());
         json.put("port", client.port());
         json.put("application_name", client.origin().applicationName());

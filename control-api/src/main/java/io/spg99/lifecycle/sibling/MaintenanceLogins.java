@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
@@ -31,6 +32,11 @@ public record MaintenanceLogins(TenantDirectory catalog, SiblingService service)
     @Override
     public CompletionStage<Optional<Tenant>> find(String user, String database) {
         return catalog.find(user, database);
+    }
+
+    @Override
+    public CompletionStage<Set<String>> validLogins(Set<String> ids) {
+        return catalog.validLogins(ids);
     }
 
     @Override

@@ -13,6 +13,8 @@ import java.util.Optional;
  * @param poolMode {@code transaction} or {@code session}
  * @param pinned why it keeps its server connection between transactions
  * @param process the process ID of the server connection that it uses or has reserved
+ * @param loginId the ID of its login, if that is one that ends
+ * @param person whose sign-in has made that login
  */
 public record ConnectedClient(
         String id,
@@ -25,9 +27,40 @@ public record ConnectedClient(
         List<String> pinned,
         Optional<Integer> process,
         Instant connectedAt,
-        Instant lastRequestAt) {
+        Instant lastRequestAt,
+        Optional<String> loginId,
+        Optional<String> person) {
 
     public ConnectedClient {
         pinned = List.copyOf(pinned);
+    }
+
+    /** A client with a stored password. */
+    public ConnectedClient(
+            String id,
+            String databaseId,
+            String database,
+            ClientOrigin origin,
+            int port,
+            String state,
+            String poolMode,
+            List<String> pinned,
+            Optional<Integer> process,
+            Instant connectedAt,
+            Instant lastRequestAt) {
+        this(
+                id,
+                databaseId,
+                database,
+                origin,
+                port,
+                state,
+                poolMode,
+                pinned,
+                process,
+                connectedAt,
+                lastRequestAt,
+                Optional.empty(),
+                Optional.empty());
     }
 }

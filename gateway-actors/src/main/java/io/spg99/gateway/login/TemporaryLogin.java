@@ -20,6 +20,17 @@ public record TemporaryLogin(String id, Instant expiresAt, boolean readOnly, Opt
 
     private static final Pattern USER = Pattern.compile(PREFIX + "([0-9a-f]{" + ID_LENGTH + "})(\\.tnt_[a-z0-9]{10})?");
 
+    private static final int LONGEST_PERSON = 200;
+
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\"]");
+
+    /** A provider has chosen the person's name, and it goes into logs and messages between nodes. */
+    public TemporaryLogin {
+        person = person.map(name -> UNPRINTABLE
+                .matcher(name.substring(0, Math.min(name.length(), LONGEST_PERSON)))
+                .replaceAll("?"));
+    }
+
     /** Returns a login's user. Its end tells the Gateway for which tenant a client counts before its password. */
     public static String user(String id, String tenantUser) {
         String qualified = PREFIX + id + "." + tenantUser;
@@ -35,6 +46,11 @@ public record TemporaryLogin(String id, Instant expiresAt, boolean readOnly, Opt
     /** The servers accept the Gateway as any role, so no login may name one of the platform or of PostgreSQL. */
     public static boolean mayUse(String role) {
         return !role.startsWith("spg99") && !role.startsWith("pg_");
+    }
+
+    /** Returns the end of a log line. */
+    public String forLog() {
+        return ", login=" + id + person.map(name -> ", person=\"" + name + "\"").orElse("");
     }
 
     public boolean hasExpiredAt(Instant now) {

@@ -5,6 +5,7 @@ import io.spg99.storage.share.Shares;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -61,6 +62,11 @@ public interface TenantDirectory {
 
     /** Notes that a login under the name {@code user} has succeeded. It must not block. */
     default void admitted(String user, Tenant role, String database) {}
+
+    /** Returns those IDs of {@link TemporaryLogin}s that have not ended. Fails if that cannot be asked. */
+    default CompletionStage<Set<String>> validLogins(Set<String> ids) {
+        return CompletableFuture.completedFuture(Set.of());
+    }
 
     /** Whether {@code apiKey} lets somebody use the admin console. Fails if that cannot be asked. */
     default CompletionStage<Boolean> isAdministrator(String apiKey) {
@@ -138,10 +144,21 @@ public interface TenantDirectory {
      * @param verifier  in PostgreSQL's form, {@code SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>}
      * @param databases by name
      * @param owner     the role that owns the databases; it differs from {@code pgUser} for a role that the tenant has created
+     * @param temporary present if the user is a login that ends. {@code pgUser} is then the role that it uses, and {@code
+     *     databases} has its only database, whichever the client has named.
      */
-    record Tenant(String pgUser, String verifier, Map<String, Database> databases, String owner) {
+    record Tenant(
+            String pgUser,
+            String verifier,
+            Map<String, Database> databases,
+            String owner,
+            Optional<TemporaryLogin> temporary) {
         public Tenant {
             databases = Map.copyOf(databases);
+        }
+
+        public Tenant(String pgUser, String verifier, Map<String, Database> databases, String owner) {
+            this(pgUser, verifier, databases, owner, Optional.empty());
         }
 
         public Tenant(String pgUser, String verifier, Map<String, Database> databases) {

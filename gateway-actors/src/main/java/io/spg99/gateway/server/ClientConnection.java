@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SniHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
+import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.storage.share.Shares;
@@ -68,8 +69,11 @@ final class ClientConnection {
     /** The client's address: the peer's, unless a load balancer or the HTTP API has named another before the login. */
     SocketAddress remote;
 
-    /** For the end of log lines: it names the database once the client has logged in. */
+    /** For the end of log lines: it names the database, and a login that ends, once the client has logged in. */
     String inDatabase = "";
+
+    /** Present once the client has proved the password of a login that ends. */
+    Optional<TemporaryLogin> temporary = Optional.empty();
 
     /** When the client has logged in or last sent something, to within {@link RecentRequests#RESOLUTION_MILLIS}. */
     long lastRequestMillis;

@@ -193,6 +193,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         pool.join(this);
         carried.joined();
+        connection.temporary.ifPresent(temporary -> gateway.loginWatch().add(this, temporary, pool.loop()));
         trace = new SessionTrace(
                 gateway.pools().recentRequests(), pool.admin().context().databaseId(), status.origin());
         long startupBytes = Settings.bytes(status.parameters()) + carried.base().bytes();
@@ -784,15 +785,22 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     @Override
     public void terminate() {
+        terminate(STOPPING);
+    }
+
+    void terminate(SqlError error) {
+        if (state.is(Phase.CLOSED)) {
+            return;
+        }
         ServerConnection server = state.server();
         if (server != null && state.is(Phase.ACTIVE) && protocol.backendBusy()) {
             // A backend notices a closed connection only when it reads or writes, and keeps its locks until then.
             CompletionStage<Done> unused = server.cancel();
         }
         if (output.loginCompleted()) {
-            abort(STOPPING);
+            abort(error);
         } else {
-            fail(STOPPING);
+            fail(error);
         }
     }
 
@@ -809,7 +817,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private void abort(SqlError error) {
         noteLoss();
         if (protocol.takesFinalError()) {
-            fail(router == null && protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
+            fail(!pool.readOnly() && protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
         } else {
             LOG.info("session {}: closed with the backend connection{}", connection.id, connection.inDatabase);
             end();
@@ -840,6 +848,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         listen.endRestore();
         key.ifPresent(gateway.cancelKeys()::remove);
         key = Optional.empty();
+        if (connection.temporary.isPresent()) {
+            gateway.loginWatch().remove(this);
+        }
         input.release();
         boolean transactionOver = protocol.transactionOver();
         protocol.release();
@@ -876,6 +887,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         } else if (protocol.requests().allAnswered()) {
             dispatcher.drop(server);
         } else {
+            if (connection.temporary.isPresent() && server.connected()) {
+                BackendTermination.send(pool.admin().context(), server);
+            }
             dispatcher.cut(server);
         }
     }

@@ -8,6 +8,7 @@ import io.spg99.gateway.wire.SqlError;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +73,11 @@ final class ClusterLinks implements TenantDirectory {
     @Override
     public void admitted(String user, Tenant role, String database) {
         latest().tenants().admitted(user, role, database);
+    }
+
+    @Override
+    public CompletionStage<Set<String>> validLogins(Set<String> ids) {
+        return ask(link -> link.tenants().validLogins(ids));
     }
 
     @Override

@@ -42,12 +42,16 @@ final class DatabasePools {
         maxPools = Math.clamp(size / CONNECTIONS_PER_THREAD, 1, threads);
     }
 
-    /** For a client that comes now; it counts until {@link ServerPool#clientGone}. */
+    /**
+     * For a client that comes now; it counts until {@link ServerPool#clientGone}. Sessions that must not write have a
+     * pool of their own, so no server connection ever serves both kinds.
+     */
     synchronized ServerPool choose(GatewayContext gateway, String databaseId, Map<String, String> login) {
+        boolean readOnly = login.containsKey(LoginRequest.READ_ONLY);
         ServerPool chosen = pools.stream()
-                .filter(pool -> !pool.readOnly() && pool.hasNameOf(login))
+                .filter(pool -> pool.readOnly() == readOnly && pool.hasNameOf(login))
                 .min(Comparator.comparingInt(ServerPool::clients))
-                .filter(least -> least.clients() < CLIENTS_PER_THREAD || ordinaryPools() >= maxPools)
+                .filter(least -> readOnly || least.clients() < CLIENTS_PER_THREAD || ordinaryPools() >= maxPools)
                 .orElseGet(() -> {
                     SharedSessionData shared = new SharedSessionData(budgets);
                     PoolContext context =

@@ -7,6 +7,7 @@ import io.spg99.gateway.client.ClientService.Ended;
 import io.spg99.gateway.client.ClientService.Listed;
 import io.spg99.gateway.client.ConnectedClient;
 import io.spg99.gateway.console.PoolLook;
+import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.PinReason;
 import java.time.Instant;
@@ -90,7 +91,9 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                 look.pinned(),
                 server.map(used -> used.key().processId()),
                 look.since(),
-                lastRequest(session));
+                lastRequest(session),
+                session.connection().temporary.map(TemporaryLogin::id),
+                session.connection().temporary.flatMap(TemporaryLogin::person));
     }
 
     private static Instant lastRequest(SessionStatus session) {

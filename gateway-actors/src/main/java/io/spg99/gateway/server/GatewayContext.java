@@ -30,6 +30,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param places      keeps the client connections within their limits
  * @param ids         numbers the connections, for the log
  * @param pools       server connections, by database
+ * @param loginWatch  ends the sessions of logins that have ended
  * @param apiMark     of the sessions whose egress the HTTP API counts; empty while none is known
  */
 record GatewayContext(
@@ -48,6 +49,7 @@ record GatewayContext(
         ClientPlaces places,
         AtomicLong ids,
         ServerPools pools,
+        LoginWatch loginWatch,
         AtomicReference<Optional<ApiMark>> apiMark) {
 
     TenantDirectory tenants() {

@@ -182,6 +182,7 @@ public final class GatewayServer {
                 new ClientPlaces(settings.limits(), System::nanoTime),
                 new AtomicLong(),
                 new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())),
+                new LoginWatch(cluster, loops.next()),
                 new AtomicReference<>(Optional.empty()));
         context.metrics().countIdle(metrics, context.pools());
         forgetOldRequests(

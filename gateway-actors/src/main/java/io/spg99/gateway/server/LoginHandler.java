@@ -8,6 +8,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.ScramExchange;
 import io.spg99.gateway.login.ScramVerifier;
+import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.gateway.wire.Decoded;
@@ -16,6 +17,7 @@ import io.spg99.gateway.wire.SaslMessages;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.storage.share.Shares;
+import io.spg99.storage.time.ClusterClock;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Base64;
@@ -43,6 +45,11 @@ final class LoginHandler extends ByteToMessageDecoder {
     static final SqlError DIRECTORY_UNAVAILABLE =
             new SqlError("57P03", "logins cannot be checked at the moment", "Retry in a few seconds.");
 
+    private static final SqlError READER_REPLICATES = new SqlError(
+            "42501",
+            "a read-only login cannot open a replication connection",
+            "Reading a slot changes it. For a single copy, use pg_dump.");
+
     private enum State {
         ASKING_DIRECTORY,
         FIRST,
@@ -59,6 +66,12 @@ final class LoginHandler extends ByteToMessageDecoder {
     private final Map<String, String> parameters;
     private final FrameDecoder frames;
     private final String user;
+
+    /**
+     * Nobody can guess the random password of a login that ends, so its check neither waits nor makes others wait. A
+     * program that still tries an expired one would otherwise slow down every new login from its address.
+     */
+    private final boolean backsOff;
 
     /** These two change if the client turns out to have named no database. */
     private LoginRequest request;
@@ -79,6 +92,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         frames = new FrameDecoder(gateway.settings().limits().loginMessage());
         request = new LoginRequest(parameters);
         user = request.user();
+        backsOff = TemporaryLogin.idIn(user).isEmpty();
         asked = user;
         database = request.database();
     }
@@ -175,7 +189,8 @@ final class LoginHandler extends ByteToMessageDecoder {
                             .map(ApiMark::mockVerifiers)
                             .orElse(gateway.mocks())
                             .of(user));
-            ofBranch = found.filter(Tenant::isOwner)
+            ofBranch = found.filter(
+                            known -> known.isOwner() && known.temporary().isEmpty())
                     .map(known -> known.databases().get(database))
                     .flatMap(TenantDirectory.Database::verifier)
                     .map(ScramVerifier::parse);
@@ -255,7 +270,7 @@ final class LoginHandler extends ByteToMessageDecoder {
             case Decoded.NeedMore<byte[]> more -> {}
             case Decoded.Malformed<byte[]> malformed -> connection.fatal(malformed.error());
             case Decoded.Message<byte[]> message -> {
-                Duration delay = gateway.backoff().delay(connection.remote, user, database);
+                Duration delay = backsOff ? gateway.backoff().delay(connection.remote, user, database) : Duration.ZERO;
                 if (delay.isZero()) {
                     check(ctx, exchange, message.value());
                 } else {
@@ -284,7 +299,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         }
         if (exchange.usedAlternative()) {
             gateway.backoff().succeededOnlyFor(connection.remote, user, database);
-        } else {
+        } else if (backsOff) {
             gateway.backoff().succeeded(connection.remote, user);
         }
         onAuthenticated(ctx, tenant.get(), answer);
@@ -293,7 +308,7 @@ final class LoginHandler extends ByteToMessageDecoder {
     private void onScramFailure(ScramExchange.ScramException failure) {
         gateway.metrics().loginFailures.increment();
         boolean password = failure.sqlState().equals("28P01");
-        if (password) {
+        if (password && backsOff) {
             gateway.backoff().failed(connection.remote, user, database);
         }
         connection.fatal(
@@ -303,6 +318,9 @@ final class LoginHandler extends ByteToMessageDecoder {
     /** The hint depends only on how the name is written, so it tells nothing about the roles that exist. */
     private SqlError wrongPassword() {
         String message = "password authentication failed for user \"" + user + "\"";
+        if (TemporaryLogin.idIn(user).isPresent()) {
+            return new SqlError("28P01", message, "This login may have expired, or was revoked. " + LoginWatch.HINT);
+        }
         return user.contains(".") || user.startsWith("tnt_")
                 ? new SqlError("28P01", message)
                 : new SqlError(
@@ -314,6 +332,10 @@ final class LoginHandler extends ByteToMessageDecoder {
     }
 
     private void onAuthenticated(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
+        if (known.temporary().isPresent()) {
+            admitTemporary(ctx, known, known.temporary().get(), serverFinal);
+            return;
+        }
         if (known.databases().containsKey(database) || (known.isOwner() && request.wantsReplica())) {
             admit(ctx, known, serverFinal);
             return;
@@ -338,6 +360,30 @@ final class LoginHandler extends ByteToMessageDecoder {
                     ctx.executor().execute(() -> onDirectoryFailure(failure));
                     return null;
                 });
+    }
+
+    /** Such a login opens only its own database, and creates none. A client that names no database gets that one. */
+    private void admitTemporary(ChannelHandlerContext ctx, Tenant known, TemporaryLogin login, byte[] serverFinal) {
+        String only = known.databases().keySet().iterator().next();
+        if (database.equals(user)) {
+            request = request.withDatabase(request.wantsReplica() ? only + TenantDirectory.READ_SUFFIX : only);
+            database = only;
+        }
+        if (login.readOnly()) {
+            request = request.ofReader();
+        }
+        connection.temporary = Optional.of(login);
+        connection.inDatabase = login.forLog();
+        if (login.hasExpiredAt(ClusterClock.now()) || !(known.isOwner() || TemporaryLogin.mayUse(known.pgUser()))) {
+            refuse(wrongPassword(), serverFinal);
+        } else if (!database.equals(only)) {
+            String hint = "This login is only for database \"" + only + "\".";
+            refuse(new SqlError("42501", "permission denied for database \"" + database + "\"", hint), serverFinal);
+        } else if (login.readOnly() && request.wantsReplication()) {
+            refuse(READER_REPLICATES, serverFinal);
+        } else {
+            admit(ctx, known, serverFinal);
+        }
     }
 
     /**
@@ -423,7 +469,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         state = State.DONE;
         TenantDirectory.Database found = known.databases().get(database);
         if (found != null) {
-            connection.inDatabase = ", database=" + found.id();
+            connection.inDatabase = ", database=" + found.id() + connection.inDatabase;
         }
         Optional<SqlError> refusal = Optional.ofNullable(found).flatMap(this::refusal);
         if (refusal.isPresent()) {
@@ -441,6 +487,15 @@ final class LoginHandler extends ByteToMessageDecoder {
             return;
         }
         gateway.tenants().admitted(asked, listed, database);
+        if (known.temporary().isPresent()) {
+            // PostgreSQL sees only the role, so this line is the record of who has connected.
+            LOG.info(
+                    "session {}: logged in, role={}, remote={}{}",
+                    connection.id,
+                    known.pgUser(),
+                    connection.remote,
+                    connection.inDatabase);
+        }
         ClientSession session = session(known, found);
         connection.attach(session);
         endExchange(serverFinal);

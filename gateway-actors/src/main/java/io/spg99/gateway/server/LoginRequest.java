@@ -54,8 +54,16 @@ final class LoginRequest {
     /** The options have switches other than settings, which only PostgreSQL itself understands. */
     private final boolean otherSwitches;
 
+    /** The login may only read, whatever the packet says. */
+    private final boolean reader;
+
     LoginRequest(Map<String, String> startup) {
+        this(startup, false);
+    }
+
+    private LoginRequest(Map<String, String> startup, boolean reader) {
         this.startup = startup;
+        this.reader = reader;
         parameters = new LinkedHashMap<>(startup);
         replication = startup.getOrDefault(REPLICATION, "off").toLowerCase(Locale.ROOT);
         parameters.remove(REPLICATION);
@@ -77,7 +85,11 @@ final class LoginRequest {
     LoginRequest withDatabase(String name) {
         Map<String, String> changed = new LinkedHashMap<>(startup);
         changed.put("database", name);
-        return new LoginRequest(changed);
+        return new LoginRequest(changed, reader);
+    }
+
+    LoginRequest ofReader() {
+        return new LoginRequest(startup, true);
     }
 
     String user() {
@@ -125,7 +137,7 @@ final class LoginRequest {
 
     /** Returns the startup packet of the server connections that such sessions share. */
     Map<String, String> sharedLogin(String role) {
-        return wantsReplica()
+        return reader || wantsReplica()
                 ? Map.of("user", role, "database", database(), READ_ONLY, "on")
                 : Map.of("user", role, "database", database());
     }

@@ -27,7 +27,7 @@ record PoolContext(
         return replica.map(known -> databaseId + "/" + known.id()).orElse(databaseId);
     }
 
-    /** Whether the pool belongs to a {@link ReadRouter}. */
+    /** Whether its sessions cannot write. They are those of a {@link ReadRouter}, or of read-only logins. */
     boolean readOnly() {
         return login.containsKey(LoginRequest.READ_ONLY);
     }

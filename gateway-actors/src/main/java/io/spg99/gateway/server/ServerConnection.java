@@ -75,8 +75,8 @@ final class ServerConnection implements BackendConnection.Listener {
 
     private static final SqlError NOT_READ_ONLY = new SqlError(
             "0A000",
-            "no replica is available, and the writer cannot enforce a read-only session",
-            "Its node runs an older release, or lacks the library spg99_read_only. Use the ordinary DSN.");
+            "the writer cannot enforce a read-only session, and no replica serves this one",
+            "Its node runs an older release, or lacks the library spg99_read_only. Use a DSN that may write.");
 
     private final PoolContext pool;
     private final Listener listener;

@@ -1,0 +1,112 @@
+package io.spg99.gateway.server;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.spg99.gateway.login.TemporaryLogin;
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.wire.SqlError;
+import io.spg99.storage.time.ClusterClock;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends the sessions of a {@link TemporaryLogin} when it expires or is revoked. An expiry needs only a timer, so it also
+ * works while the catalog is away. For revocations, one question covers all sessions, and none is asked while there is
+ * no such session. Any thread may call the methods.
+ */
+final class LoginWatch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LoginWatch.class);
+
+    /** With one lost answer, a revocation still takes less than the promised 10 seconds. */
+    private static final Duration PAUSE = Duration.ofSeconds(2);
+
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(4);
+
+    static final String HINT = "Get a new login with 'spg99 dsn'.";
+
+    private static final SqlError EXPIRED =
+            new SqlError("57P01", "terminating connection because its login has expired", HINT);
+    private static final SqlError REVOKED =
+            new SqlError("57P01", "terminating connection because its login was revoked", HINT);
+
+    private record Watched(TemporaryLogin login, EventExecutor loop, Future<?> expiry) {}
+
+    private final TenantDirectory directory;
+    private final EventExecutor timer;
+    private final Map<ClientSession, Watched> sessions = new ConcurrentHashMap<>();
+
+    /** Whether a question is scheduled or has no answer yet. */
+    private final AtomicBoolean asking = new AtomicBoolean();
+
+    /** Whether the last question has failed. An outage is logged once. */
+    private final AtomicBoolean failing = new AtomicBoolean();
+
+    LoginWatch(TenantDirectory directory, EventExecutor timer) {
+        this.directory = directory;
+        this.timer = timer;
+    }
+
+    /** @param loop the session's event loop, on which this is called */
+    void add(ClientSession session, TemporaryLogin login, EventExecutor loop) {
+        long leftMillis =
+                Duration.between(ClusterClock.now(), login.expiresAt()).toMillis() + 1;
+        Future<?> expiry = loop.schedule(() -> session.terminate(EXPIRED), leftMillis, TimeUnit.MILLISECONDS);
+        sessions.put(session, new Watched(login, loop, expiry));
+        askLater();
+    }
+
+    void remove(ClientSession session) {
+        Watched watched = sessions.remove(session);
+        if (watched != null) {
+            watched.expiry().cancel(false);
+        }
+    }
+
+    int size() {
+        return sessions.size();
+    }
+
+    private void askLater() {
+        if (!sessions.isEmpty() && !timer.isShuttingDown() && asking.compareAndSet(false, true)) {
+            Future<?> unused = timer.schedule(this::ask, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void ask() {
+        Set<String> asked =
+                sessions.values().stream().map(watched -> watched.login().id()).collect(toSet());
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(asked)
+                .thenCompose(directory::validLogins)
+                .orTimeout(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete((valid, failure) -> {
+                    asking.set(false);
+                    askLater();
+                    boolean failedBefore = failing.getAndSet(failure != null);
+                    if (failure == null) {
+                        endInvalid(asked, valid);
+                    } else if (!failedBefore) {
+                        LOG.warn("cannot check for revoked logins, will retry: reason={}", failure.toString());
+                    }
+                });
+    }
+
+    private void endInvalid(Set<String> asked, Set<String> valid) {
+        sessions.forEach((session, watched) -> {
+            TemporaryLogin login = watched.login();
+            if (asked.contains(login.id()) && !valid.contains(login.id())) {
+                SqlError error = login.hasExpiredAt(ClusterClock.now()) ? EXPIRED : REVOKED;
+                watched.loop().execute(() -> session.terminate(error));
+            }
+        });
+    }
+}

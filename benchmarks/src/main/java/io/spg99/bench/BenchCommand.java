@@ -30,6 +30,7 @@ import picocli.CommandLine.Spec;
             ImportBench.class,
             JobsBench.class,
             LargeBench.class,
+            LoginsBench.class,
             ReadBench.class,
             ReadersBench.class,
             RedoBench.class,

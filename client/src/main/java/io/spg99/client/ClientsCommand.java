@@ -3,6 +3,7 @@ package io.spg99.client;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The command {@code clients}, which lists and ends the clients of all Gateways. It never wakes a database. */
 final class ClientsCommand {
@@ -10,10 +11,14 @@ final class ClientsCommand {
     /** The API's largest page. */
     private static final int PAGE = 500;
 
+    /** This column is shown only if a client has a person. */
+    private static final String PERSON = "PERSON=person";
+
     private static final String[] COLUMNS = {
         "ID=id",
         "DATABASE=database",
         "ROLE=role",
+        PERSON,
         "ADDRESS=address",
         "APPLICATION=application_name",
         "STATE=state",
@@ -65,7 +70,12 @@ final class ClientsCommand {
         if (call.output().isTable()) {
             clients.forEach(client -> client.with("pinned", pins(client)));
         }
-        call.printList(clients, COLUMNS);
+        boolean hasPerson = clients.stream().anyMatch(client -> !client.isNull("person"));
+        call.printList(
+                clients,
+                Stream.of(COLUMNS)
+                        .filter(column -> hasPerson || !column.equals(PERSON))
+                        .toArray(String[]::new));
         if (missing > 0) {
             call.say("The list may be incomplete. Gateways that did not answer or run an older release: " + missing);
         } else if (clients.isEmpty()) {

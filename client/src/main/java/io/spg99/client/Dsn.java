@@ -40,13 +40,22 @@ record Dsn(
     private static final List<String> FOR_ANY_DRIVER = List.of("uri", "env", "k8s-secret");
 
     static Command command() {
-        return Command.of(
-                        "dsn", "TENANT/DB", "Print the connection string of a database, with its password.", Dsn::print)
-                .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
-                .option("--read", "Print the connection string of the read replicas.")
-                .option("--all-gateways", "List every Gateway, with timeouts that skip one that has failed.")
-                .option(DsnAuthority.OPTION + " FILE", "The file of the CA on the application's machine, or none.")
-                .examples("acme/shop", "acme/shop --as jdbc", "acme/shop --all-gateways");
+        return LoginsCommand.withOptions(Command.of(
+                                "dsn",
+                                "TENANT/DB",
+                                "Print the connection string of a database, with its password.",
+                                Dsn::print)
+                        .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
+                        .option("--read", "Print the connection string of the read replicas.")
+                        .option("--all-gateways", "List every Gateway, with timeouts that skip one that has failed.")
+                        .option(
+                                DsnAuthority.OPTION + " FILE",
+                                "The file of the CA on the application's machine, or none."))
+                .examples(
+                        "acme/shop",
+                        "acme/shop --as jdbc",
+                        "acme/shop --all-gateways",
+                        "acme/shop --expires 1h --read-only");
     }
 
     /** @throws Failure if there is no such database */
@@ -109,8 +118,22 @@ record Dsn(
 
     private static void print(Call call) {
         String form = call.value("--as").orElse("uri");
-        Dsn dsn = call.has("--all-gateways") ? withAllGateways(call, form) : of(call);
+        boolean allGateways = call.has("--all-gateways");
+        if (allGateways && form.equals("node")) {
+            throw Failure.wrongCall("node-postgres cannot connect to a list of hosts: leave out --all-gateways,"
+                    + " and put the Gateways behind one name");
+        }
         DatabaseName name = call.database();
+        Optional<Json> login = LoginsCommand.createIfAsked(call);
+        Optional<GatewayList> gateways = allGateways
+                ? Optional.of(GatewayList.of(login.orElseGet(() -> call.api().get(name.path() + "/credentials"))))
+                : Optional.empty();
+        Dsn dsn = login.map(made -> parse(call, name, made.text("dsn"), made, gateways))
+                .orElseGet(() -> of(call, name, gateways));
+        if (allGateways && !dsn.serverName.isEmpty()) {
+            call.say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"
+                    + " of these hosts.");
+        }
         if (call.has("--read")) {
             dsn = dsn.ofReplicas();
             if (call.api().get(name.path()).isNull("read_dsn")) {
@@ -130,18 +153,26 @@ record Dsn(
             ofForm.advice(call.api().server(), call.caller().terminal().isPresent())
                     .ifPresent(call::say);
         }
-        call.output()
-                .text(
-                        text,
-                        Json.object()
-                                .with("host", dsn.host)
-                                .with("port", dsn.port)
-                                .with("user", dsn.user)
-                                .with("password", dsn.password)
-                                .with("database", dsn.database)
-                                .with("uri", authority.addTo(dsn.uri))
-                                .with("as", form)
-                                .with("text", text));
+        Json json = Json.object()
+                .with("host", dsn.host)
+                .with("port", dsn.port)
+                .with("user", dsn.user)
+                .with("password", dsn.password)
+                .with("database", dsn.database)
+                .with("uri", authority.addTo(dsn.uri))
+                .with("as", form)
+                .with("text", text);
+        login.ifPresent(made -> {
+            json.with("login_id", made.text("id"))
+                    .with("sql", made.text("sql"))
+                    .with("expires_at", made.text("expires_at"));
+            // A script may join both outputs.
+            if (call.output().isTable() && call.caller().terminal().isPresent()) {
+                call.say("This login ends at %s. 'spg99 logins %s --revoke %s' ends it sooner."
+                        .formatted(made.text("expires_at"), name, made.text("id")));
+            }
+        });
+        call.output().text(text, json);
     }
 
     /** Returns the URI as {@code spg99 dsn} prints it. */
@@ -165,20 +196,6 @@ record Dsn(
                 ca,
                 serverName,
                 gateways);
-    }
-
-    private static Dsn withAllGateways(Call call, String form) {
-        if (form.equals("node")) {
-            throw Failure.wrongCall("node-postgres cannot connect to a list of hosts: leave out --all-gateways,"
-                    + " and put the Gateways behind one name");
-        }
-        Json credentials = call.api().get(call.database().path() + "/credentials");
-        Dsn dsn = of(call, call.database(), Optional.of(GatewayList.of(credentials)));
-        if (!dsn.serverName.isEmpty()) {
-            call.say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"
-                    + " of these hosts.");
-        }
-        return dsn;
     }
 
     private String as(String form, DatabaseName name) {

@@ -36,7 +36,7 @@ public final class Main {
                         GroupCommands.all().stream(),
                         TenantCommands.all().stream(),
                         DatabaseCommands.all().stream(),
-                        Stream.of(Dsn.command()),
+                        Stream.of(Dsn.command(), LoginsCommand.command()),
                         ProgramCommands.all().stream(),
                         Stream.of(Events.command(), AuditCommand.command(), ClientsCommand.command()),
                         MonitoringCommands.all().stream(),

@@ -39,6 +39,7 @@ final class Refusals {
     /** The options that fill a field of another name. */
     private static final Map<String, List<String>> OPTIONS = Map.of(
             "expires_at", List.of("--expires", "--valid"),
+            "expires_in", List.of("--expires"),
             "permissions", List.of("--can"),
             "search", List.of("--grep"));
 
@@ -122,6 +123,10 @@ final class Refusals {
         }
         if (missing.equals("query") && parts.size() > 7) {
             return "query '%s' is not running: 'spg99 queries %s/%s --running' lists the running ones"
+                    .formatted(parts.get(7), parts.get(3), parts.get(5));
+        }
+        if (missing.equals("login") && parts.size() > 7) {
+            return "there is no login '%s', or it has ended: 'spg99 logins %s/%s' lists the logins"
                     .formatted(parts.get(7), parts.get(3), parts.get(5));
         }
         if (missing.equals("job") && parts.size() > 7) {

@@ -20,6 +20,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -204,6 +205,15 @@ public final class SqlLogins {
                         limit,
                         offset,
                         wanted.values());
+    }
+
+    /** Returns the person of each of these logins that a sign-in has made. */
+    public CompletionStage<Map<String, String>> persons(String tenantId, Set<String> ids) {
+        String select = "SELECT l.id, k.person" + FROM + " WHERE l.id = ANY (?) AND k.person IS NOT NULL";
+        return ids.isEmpty()
+                ? completedStage(Map.of())
+                : sql.ofTenant(tenantId)
+                        .transaction(connection -> Queries.map(connection, select, row -> row.getString(2), ids));
     }
 
     /**

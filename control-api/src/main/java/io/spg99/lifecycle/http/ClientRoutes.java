@@ -17,8 +17,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
@@ -57,10 +59,20 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
         }
         return gateways.<Listed>ask(
                         replyTo -> new ListClients(tenant.pgUser(), databaseId, after, limit, replyTo), ANSWER_LIMIT)
-                .thenApply(answers -> page(answers, limit));
+                .thenCompose(answers -> catalog.sqlLogins()
+                        .persons(tenant.id(), loginIds(answers))
+                        .thenApply(persons -> page(answers, persons, limit)));
     }
 
-    private static HttpResponse page(Gateways.Answers<Listed> answers, int limit) {
+    private static Set<String> loginIds(Gateways.Answers<Listed> answers) {
+        return answers.received().stream()
+                .flatMap(listed -> listed.clients().stream())
+                .flatMap(client -> client.loginId().stream())
+                .collect(Collectors.toSet());
+    }
+
+    /** @param persons by login; with their names, a Gateway's page could be too large for one message */
+    private static HttpResponse page(Gateways.Answers<Listed> answers, Map<String, String> persons, int limit) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put(
                 "items",
@@ -68,7 +80,7 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
                         .flatMap(listed -> listed.clients().stream())
                         .sorted(Comparator.comparing(ConnectedClient::id))
                         .limit(limit)
-                        .map(ClientRoutes::item)
+                        .map(client -> item(client, persons))
                         .toList());
         json.put("total", answers.received().stream().mapToInt(Listed::total).sum());
         json.put("limit", limit);
@@ -115,14 +127,14 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
         return json;
     }
 
-    private static Map<String, Object> item(ConnectedClient client) {
+    private static Map<String, Object> item(ConnectedClient client, Map<String, String> persons) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("id", client.id());
         json.put("database", client.database());
         json.put("database_id", client.databaseId());
         json.put("role", client.origin().role());
         json.put("login_id", client.loginId());
-        json.put("person", client.person());
+        json.put("person", client.loginId().map(persons::get));
         json.put("address", client.origin().address());
         json.put("port", client.port());
         json.put("application_name", client.origin().applicationName());

@@ -112,13 +112,24 @@ final class CredentialRoutes {
         });
     }
 
+    /** Returns the fields of these credentials that say how to connect with them. */
+    Map<String, Object> waysToConnect(DatabaseSpec database, Credentials credentials) {
+        Map<String, Object> fields = withGateways(json(database, credentials));
+        fields.keySet().removeAll(List.of("pg_user", "pg_password"));
+        return fields;
+    }
+
     private HttpResponse answer(Map<String, Object> fields) {
+        return Responses.ok(withGateways(fields));
+    }
+
+    private Map<String, Object> withGateways(Map<String, Object> fields) {
         fields.put("gateways", nodes.gateways());
         if (!settings.operatorCertificate()) {
             fields.put("ca_certificate", ca.get());
             settings.localCa().ifPresent(file -> fields.put("ca_file", file.toString()));
         }
-        return Responses.ok(fields);
+        return fields;
     }
 
     private Map<String, Object> json(DatabaseSpec database, Credentials credentials) {

@@ -116,6 +116,7 @@ public final class HttpApi {
                                 .routes(new AwakeField(services.catalog(), gateways)),
                         new ClientRoutes(services.catalog(), gateways).routes(),
                         new CredentialRoutes(services, settings).routes(),
+                        new LoginRoutes(services, new CredentialRoutes(services, settings)).routes(),
                         new RoleSharingRoutes(services.catalog()).routes(),
                         new HistoryRoutes(services, operations).routes(),
                         new UpgradeRoutes(operations, new DatabaseAnswers(services)).routes(),

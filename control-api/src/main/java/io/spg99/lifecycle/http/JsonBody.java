@@ -230,12 +230,17 @@ final class JsonBody {
 
     /** Reads a time in the future, or a duration from now. */
     Optional<Instant> expiry(String field) {
+        return future(
+                field,
+                "must be a time in the future like 2099-12-31T09:00:00Z,"
+                        + " a duration like \"24h\" or \"in 2 days\", or null for no expiry");
+    }
+
+    Optional<Instant> future(String field, String rule) {
         shown(field).flatMap(Durations::ambiguity).ifPresent(advice -> {
             throw ApiError.field(field, "is ambiguous: " + advice);
         });
         Instant now = ClusterClock.now().truncatedTo(ChronoUnit.MILLIS);
-        String rule = "must be a time in the future like 2099-12-31T09:00:00Z,"
-                + " a duration like \"24h\" or \"in 2 days\", or null for no expiry";
         return value(field, text -> Times.parseFuture(text, now).filter(now::isBefore), rule);
     }
 

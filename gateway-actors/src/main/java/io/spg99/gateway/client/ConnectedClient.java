@@ -14,7 +14,6 @@ import java.util.Optional;
  * @param pinned why it keeps its server connection between transactions
  * @param process the process ID of the server connection that it uses or has reserved
  * @param loginId the ID of its login, if that is one that ends
- * @param person whose sign-in has made that login
  */
 public record ConnectedClient(
         String id,
@@ -28,8 +27,7 @@ public record ConnectedClient(
         Optional<Integer> process,
         Instant connectedAt,
         Instant lastRequestAt,
-        Optional<String> loginId,
-        Optional<String> person) {
+        Optional<String> loginId) {
 
     public ConnectedClient {
         pinned = List.copyOf(pinned);
@@ -60,7 +58,6 @@ public record ConnectedClient(
                 process,
                 connectedAt,
                 lastRequestAt,
-                Optional.empty(),
                 Optional.empty());
     }
 }

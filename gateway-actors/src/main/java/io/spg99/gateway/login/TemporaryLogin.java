@@ -24,7 +24,7 @@ public record TemporaryLogin(String id, Instant expiresAt, boolean readOnly, Opt
 
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\"]");
 
-    /** A provider has chosen the person's name, and it goes into logs and messages between nodes. */
+    /** A provider has chosen the person's name, and it goes into the log. */
     public TemporaryLogin {
         person = person.map(name -> UNPRINTABLE
                 .matcher(name.substring(0, Math.min(name.length(), LONGEST_PERSON)))

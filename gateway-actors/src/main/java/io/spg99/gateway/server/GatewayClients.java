@@ -92,8 +92,7 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                 server.map(used -> used.key().processId()),
                 look.since(),
                 lastRequest(session),
-                session.connection().temporary.map(TemporaryLogin::id),
-                session.connection().temporary.flatMap(TemporaryLogin::person));
+                session.connection().temporary.map(TemporaryLogin::id));
     }
 
     private static Instant lastRequest(SessionStatus session) {

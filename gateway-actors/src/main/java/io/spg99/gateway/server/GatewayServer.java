@@ -298,6 +298,11 @@ public final class GatewayServer {
         return ((InetSocketAddress) listener.localAddress()).getPort();
     }
 
+    /** Returns how many sessions have a login that ends. */
+    int watchedSessions() {
+        return context.loginWatch().size();
+    }
+
     /** Returns the database with the most clients, by its ID, while the Gateway is full or has just refused a client. */
     public Optional<Shares.Holding> largestIfFull() {
         return context.places().largestIfFull();

@@ -12,6 +12,7 @@ import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
+import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.login.TenantDirectory;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 
@@ -67,6 +69,9 @@ final class GatewayFixture {
 
     /** The roles that can log in beside the owner, with the same password. */
     final Set<String> roles = ConcurrentHashMap.newKeySet();
+
+    /** The logins that end, by user. They have the same password. */
+    final Map<String, TenantDirectory.Tenant> logins = new ConcurrentHashMap<>();
 
     GatewayFixture(TestPostgres postgres, String overrides) throws Exception {
         this(postgres, overrides, (actors, databases) -> databases);
@@ -172,6 +177,15 @@ final class GatewayFixture {
             }
 
             @Override
+            public CompletionStage<Set<String>> validLogins(Set<String> ids) {
+                return directoryDown
+                        ? down()
+                        : CompletableFuture.completedFuture(logins.keySet().stream()
+                                .flatMap(user -> TemporaryLogin.idIn(user).stream())
+                                .collect(Collectors.toSet()));
+            }
+
+            @Override
             public CompletionStage<Boolean> isAdministrator(String apiKey) {
                 return directoryDown ? down() : CompletableFuture.completedFuture(apiKey.equals(API_KEY));
             }
@@ -182,8 +196,19 @@ final class GatewayFixture {
         };
     }
 
-    private Optional<TenantDirectory.Tenant> login(String user) {
-        TenantDirectory.Database served = new TenantDirectory.Database(
+    void addLogin(String user, String role, TemporaryLogin login) {
+        logins.put(
+                user,
+                new TenantDirectory.Tenant(
+                        role,
+                        VERIFIER.toStored(),
+                        Map.of(TestPostgres.DATABASE, served()),
+                        postgres.owner(),
+                        Optional.of(login)));
+    }
+
+    private TenantDirectory.Database served() {
+        return new TenantDirectory.Database(
                 "db-1",
                 poolMode,
                 Optional.of(BRANCH_VERIFIER),
@@ -193,9 +218,12 @@ final class GatewayFixture {
                 rolePoolMode,
                 !roles.isEmpty(),
                 false);
+    }
+
+    private Optional<TenantDirectory.Tenant> login(String user) {
         return user.equals(postgres.owner()) || roles.contains(user)
-                ? Optional.of(tenant(user, postgres.owner(), served))
-                : Optional.empty();
+                ? Optional.of(tenant(user, postgres.owner(), served()))
+                : Optional.ofNullable(logins.get(user));
     }
 
     static TenantDirectory oneTenant(PoolMode poolMode) {

@@ -1,0 +1,85 @@
+package io.spg99.client;
+
+import io.spg99.settings.Durations;
+import java.util.List;
+import java.util.Optional;
+
+/** The SQL logins that end: the options of {@code dsn} that create one, and the command {@code logins}. */
+final class LoginsCommand {
+
+    private static final String EXPIRES = "--expires";
+    private static final String READ_ONLY = "--read-only";
+    private static final String ROLE = "--role";
+
+    private LoginsCommand() {}
+
+    static Command command() {
+        return Command.of(
+                        "logins",
+                        "TENANT/DB",
+                        "List a database's SQL logins that end, or revoke one.",
+                        LoginsCommand::run)
+                .option("--revoke ID", "Revoke the login with this ID or user, and end its sessions.")
+                .examples("acme/shop", "acme/shop --revoke 3f9c2a7d41b08e65c0de");
+    }
+
+    static Command withOptions(Command dsn) {
+        return dsn.option(EXPIRES + " TIME", "Create a login for this database that ends then (default: 8h).")
+                .option(READ_ONLY, "Create a login that ends, and that can only read.")
+                .option(ROLE + " NAME", "Create a login that ends, and that uses this role instead of the owner.");
+    }
+
+    /** Creates the login that the options ask for, if they do. The answer has its password. */
+    static Optional<Json> createIfAsked(Call call) {
+        if (call.has(READ_ONLY) && call.has(ROLE)) {
+            throw Failure.wrongCall("a login is read-only or uses a role: leave out " + READ_ONLY + " or " + ROLE);
+        }
+        Json body = Json.object();
+        call.value(EXPIRES).ifPresent(text -> body.with("expires_in", lifetime(text)));
+        call.value(ROLE).ifPresent(role -> body.with("sql", "role:" + role));
+        if (call.has(READ_ONLY)) {
+            body.with("sql", "read");
+        }
+        return body.fields().isEmpty()
+                ? Optional.empty()
+                : Optional.of(call.api().post(path(call), body));
+    }
+
+    /** The server adds a duration to its own clock. Any other text is a time in this machine's zone, or is refused here. */
+    private static String lifetime(String text) {
+        String time = Times.future(EXPIRES, text);
+        return Durations.parse(text).isPresent() ? text : time;
+    }
+
+    private static String path(Call call) {
+        return call.database().path() + "/logins";
+    }
+
+    private static void run(Call call) {
+        call.value("--revoke").ifPresentOrElse(id -> revoke(call, id), () -> list(call));
+    }
+
+    private static void revoke(Call call, String id) {
+        call.api().call("DELETE", path(call) + Api.path(id), Json.NULL);
+        call.output()
+                .text(
+                        "Revoked login " + id + ". Its sessions end within 10 seconds.",
+                        Json.object().with("id", id));
+    }
+
+    private static void list(Call call) {
+        List<Json> logins = call.api().all(path(call));
+        call.printList(
+                logins,
+                "ID=id",
+                "SQL=sql",
+                "PERSON=person",
+                "KEY=key_name",
+                "CREATED=created_at",
+                "EXPIRES=expires_at");
+        if (logins.isEmpty()) {
+            call.say(
+                    "There is no login that ends. 'spg99 dsn %s --expires 1h' creates one.".formatted(call.database()));
+        }
+    }
+}

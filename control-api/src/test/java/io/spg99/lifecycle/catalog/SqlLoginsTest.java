@@ -1,0 +1,243 @@
+package io.spg99.lifecycle.catalog;
+
+import static io.spg99.testing.rules.Limits.HANG;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.postgres.Door;
+import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The logins that end, in a catalog whose clock the test moves and whose server it can cut off. */
+@Slow
+class SqlLoginsTest {
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final Duration MINUTE = Duration.ofMinutes(1);
+
+    private final AtomicReference<Instant> now =
+            new AtomicReference<>(Instant.now().truncatedTo(ChronoUnit.SECONDS));
+
+    private Door door;
+    private Catalog catalog;
+    private DatabaseSpec app;
+    private ApiKey key;
+
+    @BeforeEach
+    void start() throws IOException, SQLException {
+        URI url = URI.create(TestPostgres.freshDatabase().substring("jdbc:".length()));
+        door = new Door(url.getPort());
+        CatalogSettings settings = new CatalogSettings(
+                "jdbc:postgresql://127.0.0.1:" + door.port() + url.getPath(),
+                "postgres",
+                "",
+                3,
+                HANG,
+                100,
+                Duration.ZERO,
+                20_000,
+                Duration.ofHours(1));
+        InstantSource time = now::get;
+        catalog = Catalog.open(
+                settings,
+                new MasterKey(RANDOM.generateSeed(MasterKey.BYTES), RANDOM),
+                RANDOM,
+                time.withZone(ZoneOffset.UTC));
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        Secrets secrets = new Secrets(RANDOM);
+        app = new DatabaseSpec(
+                secrets.id(),
+                "app",
+                tenant.id(),
+                tenant.name(),
+                tenant.pgUser(),
+                Profile.L1,
+                secrets.id(),
+                new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION));
+        get(catalog.databases().add(app));
+        key = key(Optional.empty());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        catalog.close();
+        door.close();
+    }
+
+    private static <T> T get(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    private ApiKey key(Optional<Instant> expiry) {
+        return get(catalog.apiKeys()
+                        .create("k", Scope.ACCOUNT, Optional.empty(), Set.of(Permission.CAN_CREATE_DB), expiry))
+                .key();
+    }
+
+    private SqlLogins.Login create(ApiKey creator, SqlAccess access, Duration lifetime) {
+        return get(catalog.sqlLogins().create(creator, app, access, lifetime)).login();
+    }
+
+    private Optional<TenantDirectory.Tenant> find(String user) {
+        return get(catalog.directory().find(user, "app"));
+    }
+
+    private void assertEnded(SqlLogins.Login login) {
+        assertEquals(Optional.empty(), find(login.user()));
+        assertEquals(Set.of(), get(catalog.directory().validLogins(Set.of(login.id()))));
+    }
+
+    private long rows() {
+        return get(catalog.sql().one("SELECT count(*) FROM catalog.sql_login", Queries.NUMBER));
+    }
+
+    /** Stores logins of the key without computing a verifier for each. */
+    private List<String> copies(int count) {
+        String id = create(key, SqlAccess.READ, MINUTE).id();
+        return get(catalog.sql().query("""
+                INSERT INTO catalog.sql_login
+                SELECT left(md5(n::text), 20), 'spg99_' || left(md5(n::text), 20), verifier, key_id, database_id, sql_access,
+                       created_at, expires_at
+                FROM catalog.sql_login, generate_series(2, ?) n WHERE id = ? RETURNING pg_user""", Queries.TEXT, count, id));
+    }
+
+    @Test
+    void givenEachAccess_thenTheGatewayGetsItsRoleAndItsMode() {
+        TenantDirectory.Tenant reader =
+                find(create(key, SqlAccess.READ, MINUTE).user()).orElseThrow();
+        TenantDirectory.Tenant role =
+                find(create(key, new SqlAccess.Role("web"), MINUTE).user()).orElseThrow();
+
+        assertTrue(reader.isOwner() && reader.temporary().orElseThrow().readOnly());
+        assertEquals(
+                List.of("web", false),
+                List.of(role.pgUser(), role.temporary().orElseThrow().readOnly()));
+        assertEquals(Set.of("app"), role.databases().keySet());
+        assertTrue(role.databases().values().stream().allMatch(TenantDirectory.Database::hasOtherLogins));
+    }
+
+    @Test
+    void givenAKeyThatEnds_thenItsLoginsEndWithIt() {
+        Instant end = now.get().plus(MINUTE);
+        SqlLogins.Login expiring = create(key(Optional.of(end)), SqlAccess.OWNER, Duration.ofDays(1));
+        SqlLogins.Login revoked = create(key, SqlAccess.OWNER, Duration.ofDays(1));
+        assertEquals(end, expiring.expiresAt());
+        assertEquals(
+                Set.of(expiring.id(), revoked.id()),
+                get(catalog.directory().validLogins(Set.of(expiring.id(), revoked.id()))));
+
+        get(catalog.apiKeys().revoke(key.id()));
+        now.set(end);
+
+        assertEnded(expiring);
+        assertEnded(revoked);
+        assertInstanceOf(
+                CatalogConflict.class,
+                assertThrows(CompletionException.class, () -> create(key, SqlAccess.OWNER, MINUTE))
+                        .getCause());
+    }
+
+    @Test
+    void givenADatabaseThatIsRemoved_thenItsLoginsOpenNoLaterOneOfThatName() {
+        SqlLogins.Login login = create(key, SqlAccess.OWNER, MINUTE);
+
+        get(catalog.databases().remove(app.databaseId()));
+
+        assertEnded(login);
+        assertEquals(0, rows());
+    }
+
+    @Test
+    void givenTheCatalogIsAway_thenAKnownLoginWorksOnlyUntilItsExpiry() throws IOException {
+        SqlLogins.Login login = create(key, SqlAccess.OWNER, MINUTE);
+        assertTrue(find(login.user()).isPresent());
+        door.shut();
+
+        assertTrue(find(login.user()).isPresent());
+        now.set(login.expiresAt());
+        assertEquals(Optional.empty(), find(login.user()));
+    }
+
+    @Test
+    void givenALoginThatAnotherNodeHasRevoked_thenItLeavesTheCacheWithoutBeingUsed() {
+        SqlLogins.Login login = create(key, SqlAccess.OWNER, MINUTE);
+        assertTrue(find(login.user()).isPresent());
+
+        get(catalog.sql().update("DELETE FROM catalog.sql_login"));
+
+        Awaitility.await("an empty cache").until(() -> catalog.logins().temporaryCount() == 0);
+    }
+
+    @Test
+    void givenTenThousandLogins_whenTheyExpire_thenNothingOfThemStays() {
+        List<String> users = copies(10_000);
+        users.forEach(user -> assertTrue(find(user).isPresent()));
+        SqlLogins.Login later = create(key, SqlAccess.READ, Duration.ofHours(1));
+
+        now.set(now.get().plus(MINUTE));
+
+        assertEquals(10_000, get(catalog.sqlLogins().sweep()));
+        assertEquals(
+                List.of(later),
+                get(catalog.sqlLogins().list(app, Optional.empty(), 10, 0)).items());
+        assertEquals(1, rows());
+        Awaitility.await("an empty cache").until(() -> catalog.logins().temporaryCount() == 0);
+    }
+
+    @Test
+    void givenAKeyAtItsLimit_thenOnlyThatKeyIsRefused() {
+        copies(SqlLogins.MOST_PER_KEY);
+
+        assertInstanceOf(
+                CatalogLimit.class,
+                assertThrows(CompletionException.class, () -> create(key, SqlAccess.READ, MINUTE))
+                        .getCause());
+        create(key(Optional.empty()), SqlAccess.READ, MINUTE);
+        now.set(now.get().plus(MINUTE));
+        create(key, SqlAccess.READ, MINUTE);
+    }
+
+    @Test
+    void givenRepeatedRequestsOfAKey_thenTheyShareALoginUntilItIsRevokedOrOld() {
+        SqlLogins logins = catalog.sqlLogins();
+        SqlLogins.Issued first = get(logins.shared(key, app, SqlAccess.READ));
+        assertEquals(first, get(logins.shared(key, app, SqlAccess.READ)));
+        assertNotEquals(first, get(logins.shared(key, app, SqlAccess.OWNER)));
+        assertNotEquals(first, get(logins.shared(key(Optional.empty()), app, SqlAccess.READ)));
+
+        assertTrue(get(logins.revoke(app, Optional.empty(), first.login().id())));
+        SqlLogins.Issued second = get(logins.shared(key, app, SqlAccess.READ));
+        assertTrue(find(second.login().user()).isPresent());
+
+        now.set(now.get().plus(Duration.ofHours(2)));
+        assertNotEquals(second, get(logins.shared(key, app, SqlAccess.READ)));
+    }
+}

@@ -1,0 +1,150 @@
+package io.spg99.gateway.server;
+
+import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.gateway.login.TemporaryLogin;
+import io.spg99.storage.time.ClusterClock;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.UUID;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** How a Gateway treats logins that end. This server cannot enforce read-only sessions: SqlLoginsIT has readers. */
+class TemporaryLoginsTest extends RolesFixture {
+
+    private static final Duration LONG = Duration.ofHours(1);
+
+    private String login(String role, Duration lifetime, boolean readOnly) {
+        String id = UUID.randomUUID().toString().replace("-", "").substring(0, TemporaryLogin.ID_LENGTH);
+        String user = TemporaryLogin.user(id, "tnt_0123456789");
+        gateway.addLogin(
+                user, role, new TemporaryLogin(id, ClusterClock.now().plus(lifetime), readOnly, Optional.empty()));
+        return user;
+    }
+
+    private Properties as(String user) {
+        return TwoServerConnections.with(gateway.properties(), "user", user);
+    }
+
+    @Test
+    void givenALogin_thenItUsesItsRoleInItsOwnDatabaseAlone() throws Exception {
+        String user = login(OWNER, LONG, false);
+
+        assertEquals(OWNER, query(connect(user), "SELECT session_user"));
+        assertEquals(web, query(connect(login(web, LONG, false)), "SELECT session_user"));
+        try (Connection unnamed = gateway.connect("", as(user))) {
+            assertEquals(TestPostgres.DATABASE, query(unnamed, "SELECT current_database()"));
+        }
+        assertFails("42501", "only for database \"app\"", () -> gateway.connect(GatewayFixture.PARENT, as(user)));
+        assertFails("28P01", "may have expired", () -> connect(user, "password", GatewayFixture.BRANCH_PASSWORD));
+    }
+
+    @Test
+    void givenALoginForARoleOfThePlatform_thenItIsRefused() {
+        assertFails("28P01", "", () -> connect(login("spg99_agent", LONG, false)));
+    }
+
+    @Test
+    void givenTheCatalogIsAway_whenALoginExpires_thenItsSessionEndsAndRollsBack() throws Exception {
+        execute(connect(OWNER), "CREATE TABLE of_expired (id int)");
+        String user = login(OWNER, Duration.ofSeconds(4), false);
+        Connection session = inTransaction(user);
+        execute(session, "INSERT INTO of_expired VALUES (1)");
+        gateway.directoryDown = true;
+
+        assertFails("57P01", "has expired", () -> execute(session, "SELECT pg_sleep(600)"));
+
+        gateway.directoryDown = false;
+        assertFails("28P01", "may have expired", () -> connect(user));
+        assertEquals("0", query(connect(OWNER), "SELECT count(*) FROM of_expired"));
+    }
+
+    @Test
+    void whenALoginIsRevoked_thenOnlyItsSessionsEnd() throws Exception {
+        String revoked = login(OWNER, LONG, false);
+        Connection idle = connect(revoked);
+        Connection dedicated = connect(revoked, "options", "-c spg99.pool_mode=session");
+        Connection other = connect(login(OWNER, LONG, false));
+        gateway.logins.remove(revoked);
+
+        assertFails("57P01", "was revoked", () -> execute(dedicated, "SELECT pg_sleep(600)"));
+
+        await("the end of the idle session", () -> !idle.isValid(HANG_SECONDS));
+        assertEquals("1", query(other, "SELECT 1"));
+        other.close();
+        await("that nothing is watched", () -> gateway.server.watchedSessions() == 0);
+    }
+
+    @Test
+    void givenAStatementThatCatchesCancellations_whenItsLoginIsRevoked_thenItsBackendEnds() throws Exception {
+        String user = login(web, LONG, false);
+        Connection session = connect(user);
+        Future<?> running = background.submit(() -> assertFails("57P01", "was revoked", () -> execute(session, """
+                BEGIN; DO $$ BEGIN LOOP
+                    BEGIN PERFORM pg_sleep(600); EXCEPTION WHEN query_canceled THEN NULL; END;
+                END LOOP; END $$""")));
+        await("the statement", () -> sleepers() == 1);
+
+        gateway.logins.remove(user);
+
+        running.get(HANG_SECONDS, TimeUnit.SECONDS);
+        await("the end of the backend", () -> backendsOf(web) == 0);
+    }
+
+    private int sleepers() throws SQLException {
+        try (Connection admin = postgres.admin()) {
+            return Integer.parseInt(query(
+                    admin,
+                    "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = '" + web + "'"));
+        }
+    }
+
+    @Test
+    void givenAServerThatDoesNotConfirmTheMode_thenAReaderIsRefused() throws Exception {
+        assertEquals("1", query(connect(OWNER), "SELECT 1"));
+        String reader = login(OWNER, LONG, true);
+
+        assertFails("0A000", "cannot enforce", () -> connect(reader));
+        assertFails("0A000", "cannot enforce", () -> connect(reader, "options", "-c spg99.pool_mode=session"));
+    }
+
+    @Test
+    void givenAReader_thenReplicationIsRefused() {
+        assertFails(
+                "42501",
+                "replication",
+                () -> connect(login(OWNER, LONG, true), "replication", "database", "assumeMinServerVersion", "17"));
+    }
+
+    @Test
+    void givenAProgramThatRetriesAnEndedLogin_thenNoLoginOfItsAddressIsDelayed() throws Exception {
+        String ended = login(OWNER, LONG, false);
+        gateway.logins.remove(ended);
+        int free = GatewayFixture.settings(postgres, "").backoff().freeFailures();
+        for (int i = 0; i <= free; i++) {
+            assertFails("28P01", "", () -> connect(ended));
+        }
+
+        assertTrue(connect(OWNER).isValid(HANG_SECONDS));
+        assertEquals(0, gateway.metric("spg99_gateway_login_delays_total"));
+    }
+
+    @Test
+    void givenAPersonsName_thenItStaysOneValueInTheLog() {
+        TemporaryLogin login =
+                new TemporaryLogin("1", ClusterClock.now(), false, Optional.of("a\"\nb" + "c".repeat(5000)));
+
+        assertTrue(login.forLog().startsWith(", login=1, person=\"a??bc"), login.forLog());
+        assertFalse(login.forLog().length() > 300);
+    }
+}

@@ -1,0 +1,298 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.function.Executable;
+
+/** SQL logins that end, from the API and the command line to PostgreSQL. */
+@Slow
+@ExtendWith(SharedDev.class)
+class SqlLoginsIT {
+
+    private static final String READ = "{\"sql\":\"read\"}";
+    private static final String WRITE = "UPDATE item SET price = 2";
+
+    private DevProcess dev;
+    private OwnTenant tenant;
+
+    @BeforeEach
+    void createTenant(DevProcess shared) throws SQLException {
+        dev = shared;
+        tenant = OwnTenant.create(dev);
+        tenant.execute("app", "CREATE TABLE item AS SELECT 1 AS price");
+    }
+
+    @AfterEach
+    void deleteTenant() {
+        tenant.close();
+    }
+
+    private JsonNode login(ApiClient caller, String database, String body) {
+        ApiClient.Answer answer = caller.post(tenant.path(database) + "/logins", body);
+        assertEquals(201, answer.status(), answer::toString);
+        return answer.body();
+    }
+
+    private JsonNode login(String body) {
+        return login(dev.api(), "app", body);
+    }
+
+    private JsonNode key(String fields) {
+        ApiClient.Answer key =
+                dev.api().post("/v2/keys", "{\"name\":\"k\",\"tenant\":\"" + tenant.name() + "\"," + fields + "}");
+        assertEquals(201, key.status(), key::toString);
+        return key.body();
+    }
+
+    private ApiClient with(JsonNode key) {
+        return new ApiClient(dev.get("api_url"), key.get("secret").asText());
+    }
+
+    private Connection connect(JsonNode login, String database, String parameters) throws SQLException {
+        return DriverManager.getConnection(
+                dev.jdbcUrl(database) + parameters,
+                login.get("user").asText(),
+                login.get("password").asText());
+    }
+
+    private Connection connect(JsonNode login) throws SQLException {
+        return connect(login, "app", "");
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private static void assertFails(String state, Executable action) {
+        SQLException error = assertThrows(SQLException.class, action);
+        assertEquals(state, error.getSQLState(), error::toString);
+    }
+
+    private static void assertEnds(Connection session, String reason) {
+        SQLException error = assertThrows(
+                SQLException.class, () -> execute(session, "BEGIN; SELECT pg_sleep(" + Limits.HANG_SECONDS + ")"));
+        assertTrue(error.getMessage().contains(reason), error::toString);
+    }
+
+    private String overHttp(JsonNode login, String sql) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(dev.get("api_url") + "/sql"))
+                .timeout(Limits.HANG)
+                .header("Neon-Connection-String", login.get("dsn").asText() + "&options=-c%20spg99.read_only%3Doff")
+                .POST(HttpRequest.BodyPublishers.ofString("{\"query\":\"" + sql + "\"}"))
+                .build();
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            return client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        }
+    }
+
+    @Test
+    void theCommandsCreateListAndRevokeALoginThatWorksInPsql() throws Exception {
+        Cli cli = new Cli(dev);
+        String name = tenant.name() + "/app";
+        JsonNode made = new ObjectMapper()
+                .readTree(cli.run("dsn", name, "--expires", "1h", "--read-only", "--json")
+                        .good()
+                        .out());
+        String id = made.get("login_id").asText();
+        List<String> psql = List.of(
+                "psql",
+                made.get("uri").asText(),
+                "-Atc",
+                "SELECT price, current_user, current_setting('spg99.read_only') FROM item");
+
+        assertEquals(
+                "1|" + tenant.user() + "|on",
+                Programs.run(psql, Map.of("PATH", System.getenv("PATH")), "", Limits.HANG)
+                        .strip());
+        assertNotEquals(tenant.password(), made.get("password").asText());
+        assertTrue(cli.run("logins", name).good().out().contains(id));
+
+        cli.run("logins", name, "--revoke", id).good();
+        assertFails("28P01", () -> connect(made));
+        assertTrue(cli.run("logins", name, "--revoke", id).err().contains("there is no login"));
+        String jdbc = cli.run("dsn", name, "--expires", "30d", "--as", "jdbc", "--all-gateways")
+                .good()
+                .out();
+        try (Connection owner = DriverManager.getConnection(jdbc.strip())) {
+            execute(owner, WRITE);
+        }
+    }
+
+    @Test
+    void aReaderChangesNoRow_whateverItsLoginAsksFor() throws Exception {
+        JsonNode reader = login(READ);
+        for (String options : List.of(
+                "",
+                "-c%20spg99.read_only=off",
+                "-c%20spg99.pool_mode=session",
+                "-c%20spg99.read=replica",
+                "-c%20default_transaction_read_only=off",
+                "--spg99.read_only=off%20-e")) {
+            try (Connection session = connect(reader, "app", "&options=" + options)) {
+                assertEquals(1, FirstColumn.number(session, "SELECT price FROM item"));
+                execute(session, "SET default_transaction_read_only = off");
+                for (String sql : List.of(
+                        WRITE,
+                        "BEGIN READ WRITE",
+                        "CREATE USER later PASSWORD 'outlives-the-login'",
+                        "CREATE DATABASE more")) {
+                    assertFails("25006", () -> execute(session, sql));
+                    execute(session, "ROLLBACK");
+                }
+                assertFails("55P02", () -> execute(session, "SET spg99.read_only = off"));
+            }
+        }
+        assertTrue(overHttp(reader, WRITE).contains("25006"));
+        assertTrue(overHttp(reader, "SELECT 41 + price FROM item").contains("42"));
+        assertFails("42501", () -> connect(reader, "app", "&replication=database&assumeMinServerVersion=17"));
+        assertEquals("1", tenant.query("app", "SELECT price FROM item"));
+    }
+
+    @Test
+    void aPooledConnectionNeverCarriesOneLoginsRightsToAnother() throws Exception {
+        tenant.execute("app", "CREATE ROLE web LOGIN");
+        String identity = "SELECT session_user || ' ' || current_setting('transaction_read_only')";
+        try (Connection owner = connect(login("{}"));
+                Connection reader = connect(login(READ));
+                Connection role = connect(login("{\"sql\":\"role:web\"}"));
+                Connection stored = tenant.connect("app")) {
+            for (int round = 0; round < 10; round++) {
+                execute(owner, WRITE);
+                assertFails("25006", () -> execute(reader, WRITE));
+                assertFails("42501", () -> execute(role, WRITE));
+                execute(stored, WRITE);
+                assertEquals(tenant.user() + " on", FirstColumn.text(reader, identity));
+                assertEquals("web off", FirstColumn.text(role, identity));
+            }
+            JsonNode clients = dev.api().get(tenant.path("app") + "/clients").body();
+            assertEquals(
+                    List.of("transaction"),
+                    clients.get("items").findValuesAsText("pool_mode").stream()
+                            .distinct()
+                            .toList());
+        }
+    }
+
+    @Test
+    void aLoginOpensOnlyItsOwnDatabase_andCreatesNone() throws Exception {
+        tenant.put("other", "{}");
+        JsonNode owner = login("{}");
+
+        for (String database : List.of("other", "other.read", "postgres", "template1")) {
+            assertFails("42501", () -> connect(owner, database, ""));
+        }
+        assertEquals(404, tenant.get("postgres").status());
+        try (Connection session = connect(owner, "app.read", "")) {
+            assertFails("25006", () -> execute(session, WRITE));
+        }
+        tenant.put("app", "{\"allowed_addresses\":[\"192.0.2.0/24\"]}");
+        assertFails("28000", () -> connect(owner));
+    }
+
+    @Test
+    void openSessionsEndAtTheExpiry_andAfterARevocationOfTheLoginOrItsKey() throws Exception {
+        JsonNode key = key("\"permissions\":[\"can_create_db\"]");
+        JsonNode ofKey = login(with(key), "app", READ);
+        JsonNode revoked = login("{}");
+        JsonNode expiring = login("{\"expires_in\":\"5s\"}");
+        try (Connection first = connect(expiring);
+                Connection second = connect(revoked);
+                Connection third = connect(ofKey)) {
+            assertEnds(first, "has expired");
+            dev.api().delete(tenant.path("app") + "/logins/" + revoked.get("id").asText());
+            assertEnds(second, "was revoked");
+            dev.api().delete("/v2/keys/" + key.get("id").asText());
+            assertEnds(third, "was revoked");
+        }
+        for (JsonNode ended : List.of(expiring, revoked, ofKey)) {
+            assertFails("28P01", () -> connect(ended));
+            assertTrue(overHttp(ended, "SELECT 1").contains("28P01"));
+        }
+        Awaitility.await("the end of their statements")
+                .until(() -> tenant.query("app", "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                        .equals("0"));
+    }
+
+    @Test
+    void aReaderKeepsItsSessionThroughASleep_andCanCancel() throws Exception {
+        try (Connection reader = connect(login(READ));
+                Statement slow = reader.createStatement()) {
+            dev.api().stop(tenant.name(), "app");
+
+            assertFails("25006", () -> execute(reader, WRITE));
+            slow.setQueryTimeout(1);
+            assertFails("57014", () -> slow.execute("SELECT pg_sleep(600)"));
+        }
+    }
+
+    @Test
+    void aBranchKeysLoginEndsWhenItsBranchLacksTheRequiredScript() throws Exception {
+        ApiClient caller = with(key("\"scope\":\"branches\",\"database\":\"app\""));
+        ApiClient.Answer branch = caller.call("PUT", tenant.path("pr"), "{\"from\":{\"database\":\"app\"}}");
+        assertEquals(2, branch.status() / 100, branch::toString);
+        JsonNode login = login(caller, "pr", "{}");
+        try (Connection session = connect(login, "pr", "")) {
+            ApiClient.Answer required =
+                    dev.api().call("PUT", tenant.path("app") + "/required-script", "{\"sql\":\"DELETE FROM item\"}");
+            assertEquals(2, required.status() / 100, required::toString);
+
+            assertEnds(session, "was revoked");
+        }
+        assertFails("28P01", () -> connect(login, "pr", ""));
+    }
+
+    @Test
+    void theListOfClientsAndTheLogNameThePerson() throws Exception {
+        JsonNode key = key("\"permissions\":[],\"sql\":\"read\",\"expires_at\":\"1h\"");
+        // A sign-in stores the person in this column, and this platform has no provider.
+        try (Connection system = SystemConnection.open(dev.data());
+                PreparedStatement name = system.prepareStatement(
+                        "UPDATE catalog.api_key SET person = 'developer@example.com' WHERE id = ?")) {
+            name.setString(1, key.get("id").asText());
+            name.execute();
+        }
+        JsonNode login = login(with(key), "app", "{}");
+        try (Connection session = connect(login)) {
+            assertEquals(1, FirstColumn.number(session, "SELECT 1"));
+
+            assertTrue(new Cli(dev).run("clients", tenant.name()).good().out().contains("developer@example.com"));
+        }
+        String line = "login=" + login.get("id").asText() + ", person=\"developer@example.com\"";
+        Awaitility.await("the log's line").until(() -> log().contains(line));
+        assertFalse(log().contains(login.get("password").asText()));
+    }
+
+    private String log() throws IOException {
+        return Files.readString(dev.data().resolve("logs/spg99.log"));
+    }
+}

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -18,6 +19,7 @@ import org.slf4j.LoggerFactory;
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
  * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
  * It also completes renames and undeletes, and starts the databases that have an enabled subscription.
+ * Each run also deletes the logins and keys that have expired.
  */
 public final class Reconciler {
 
@@ -26,10 +28,12 @@ public final class Reconciler {
     /** Rows read at once; only bounds memory. */
     private static final int PORTION = 100;
 
+    private final Catalog catalog;
     private final DatabaseRows rows;
     private final Databases databases;
 
     public Reconciler(Catalog catalog, Databases databases) {
+        this.catalog = catalog;
         this.rows = catalog.databases();
         this.databases = databases;
     }
@@ -58,7 +62,17 @@ public final class Reconciler {
 
     /** Completes with the number of databases seen to. A database that does not answer is logged and left as it is. */
     public CompletionStage<Integer> run() {
-        return startSubscribers("").thenCompose(started -> from("", 0));
+        return startSubscribers("").thenCompose(started -> from("", 0)).thenCombine(sweep(), (seen, swept) -> seen);
+    }
+
+    private CompletionStage<Done> sweep() {
+        return catalog.sqlLogins()
+                .sweep()
+                .thenCompose(swept -> catalog.apiKeys().sweep())
+                .exceptionally(failure -> {
+                    LOG.warn("cannot delete expired logins and keys, will retry: reason={}", failure.getMessage());
+                    return Done.getInstance();
+                });
     }
 
     private CompletionStage<Void> startSubscribers(String afterId) {

@@ -93,7 +93,7 @@ class ArchitectureTest {
                     "control-api",
                     "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog lifecycle.job lifecycle.diff"
                             + " lifecycle.table lifecycle.audit lifecycle.group lifecycle.sibling lifecycle.follow"
-                            + " lifecycle.operation lifecycle.role",
+                            + " lifecycle.operation lifecycle.role lifecycle.signin",
                     ACTORS_AND_BELOW),
             new MavenModule(
                     "operations",
@@ -304,6 +304,7 @@ class ArchitectureTest {
                     "io.spg99.lifecycle.catalog",
                     "io.spg99.lifecycle.operation",
                     "io.spg99.lifecycle.audit",
+                    "io.spg99.lifecycle.signin",
                     "io.spg99.lifecycle.job")
             .or()
             .haveNameMatching("io.spg99.cluster.node.(ComputeRole|ControlRole|PageserverRole|NodeJournal)")

@@ -15,6 +15,7 @@ import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.operation.KeptLimit;
 import io.spg99.lifecycle.operation.PostgresVersions;
+import io.spg99.lifecycle.signin.ProviderSettings;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
@@ -35,6 +36,8 @@ public final class SettingsFile {
     public static final String POSTGRES_HOME = "spg99.compute.postgres.home";
 
     public static final String BIND = "spg99.address.bind";
+
+    private static final String ROLES = "spg99.node.roles";
 
     private static final String PLAINTEXT = "spg99.gateway.allow-plaintext";
 
@@ -135,7 +138,7 @@ public final class SettingsFile {
 
     /** Returns true if the file is for {@link #readNode}. */
     public static boolean isOfNode(Path file) {
-        return new SettingsSyntax(file).parse().hasPath("spg99.node.roles");
+        return new SettingsSyntax(file).parse().hasPath(ROLES);
     }
 
     /** @param decided why a setting cannot be in it */
@@ -156,18 +159,33 @@ public final class SettingsFile {
                                 .ifPresent(why -> {
                                     throw wrong(file, origin, path, why);
                                 });
-                        check(file, path, entry.getValue(), settings, defaults);
+                        if (!path.startsWith(ProviderSettings.PATH + ".")) {
+                            check(file, path, entry.getValue(), settings, defaults);
+                        }
                     } else if (defaults.hasPath("spg99." + path) && !settings.hasPath("spg99." + path)) {
                         throw wrong(file, origin, path, "is not a setting; did you mean spg99." + path + "?");
                     }
                 });
         checkTls(file, settings, defaults);
+        checkProviders(file, settings, defaults);
         try {
             PostgresVersions.defaultIn(settings.withFallback(defaults));
         } catch (IllegalArgumentException e) {
             throw wrong(file, settings, PostgresVersions.SETTING, PostgresVersions.RULE);
         }
         return settings;
+    }
+
+    /** All nodes may share one file of settings, but only control nodes have the providers' files. */
+    private static void checkProviders(Path file, Config settings, Config defaults) {
+        try {
+            List<ProviderSettings> providers = ProviderSettings.all(settings.withFallback(defaults));
+            if (!settings.hasPath(ROLES) || settings.getAnyRef(ROLES).toString().contains(Role.CONTROL.word())) {
+                providers.forEach(ProviderSettings::checkFiles);
+            }
+        } catch (ProviderSettings.Mistake mistake) {
+            throw wrong(file, settings, mistake.path(), mistake.why());
+        }
     }
 
     private static void checkTls(Path file, Config settings, Config defaults) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.lifecycle.model.Operation;
@@ -36,11 +37,72 @@ public record AuditEntry(
             List<Operation.Change> changes,
             String result,
             int status,
-            Optional<String> error) {
+            Optional<String> error,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> person,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> issuer,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> subject,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> run) {
 
         public Body {
             fields = List.copyOf(fields);
             changes = List.copyOf(changes);
+        }
+
+        /** The entry of a caller who has not signed in. */
+        public Body(
+                Optional<String> keyId,
+                Optional<String> keyName,
+                String client,
+                Optional<String> address,
+                Optional<String> forwardedFor,
+                String action,
+                Optional<String> database,
+                Optional<String> target,
+                List<Field> fields,
+                List<Operation.Change> changes,
+                String result,
+                int status,
+                Optional<String> error) {
+            this(
+                    keyId,
+                    keyName,
+                    client,
+                    address,
+                    forwardedFor,
+                    action,
+                    database,
+                    target,
+                    fields,
+                    changes,
+                    result,
+                    status,
+                    error,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        /** Returns the same entry with the person who has sent the request. */
+        public Body by(Optional<Person> who) {
+            return new Body(
+                    keyId,
+                    keyName,
+                    client,
+                    address,
+                    forwardedFor,
+                    action,
+                    database,
+                    target,
+                    fields,
+                    changes,
+                    result,
+                    status,
+                    error,
+                    who.map(Person::name),
+                    who.map(Person::issuer),
+                    who.map(Person::subject),
+                    who.flatMap(Person::run));
         }
     }
 
@@ -68,6 +130,10 @@ public record AuditEntry(
                         List.of(),
                         body.result(),
                         body.status(),
-                        body.error()));
+                        body.error(),
+                        anonymous ? none : body.person(),
+                        anonymous ? none : body.issuer(),
+                        anonymous ? none : body.subject(),
+                        anonymous ? none : body.run()));
     }
 }

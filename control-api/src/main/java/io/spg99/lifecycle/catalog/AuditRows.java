@@ -58,6 +58,7 @@ public final class AuditRows {
      *
      * @param tenant a name or an id
      * @param key    a name or an id
+     * @param person a name or a subject
      */
     public record Filter(
             Optional<Instant> since,
@@ -66,7 +67,20 @@ public final class AuditRows {
             Optional<String> database,
             Optional<String> key,
             Optional<String> action,
-            Optional<String> result) {}
+            Optional<String> result,
+            Optional<String> person) {
+
+        public Filter(
+                Optional<Instant> since,
+                Optional<Instant> until,
+                Optional<String> tenant,
+                Optional<String> database,
+                Optional<String> key,
+                Optional<String> action,
+                Optional<String> result) {
+            this(since, until, tenant, database, key, action, result, Optional.empty());
+        }
+    }
 
     private final Sql sql;
 
@@ -141,6 +155,7 @@ public final class AuditRows {
                 .andIfPresent("(tenant = ? OR tenant_id = ?)", filter.tenant())
                 .andIfPresent("body ->> 'database' = ?", filter.database())
                 .andIfPresent("? IN (body ->> 'key_name', body ->> 'key_id')", filter.key())
+                .andIfPresent("(lower(body ->> 'person') = lower(?) OR body ->> 'subject' = ?)", filter.person())
                 .andIfPresent("lower(body ->> 'action') = lower(?)", filter.action())
                 .andIfPresent("body ->> 'result' = ?", filter.result());
         String select = "SELECT id, at, tenant, body, count FROM catalog.audit" + wanted.where();

@@ -30,6 +30,8 @@ public final class BrowserLogins {
     /** What a session is sealed for: no other secret opens as one. */
     private static final String PLACE = "browser session";
 
+    private static final String SIGN_IN = "sign-in in a browser";
+
     private final Sql sql;
     private final MasterKey masterKey;
     private final Secrets secrets;
@@ -60,6 +62,24 @@ public final class BrowserLogins {
             String id = HexFormat.of().formatHex(Secrets.hash(HexFormat.of().formatHex(sealed)));
             return Optional.of(new Session(id, note[1], Instant.ofEpochSecond(Long.parseLong(note[0]))))
                     .filter(this::isUnexpired);
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Seals what a browser keeps in a cookie while its user is at a provider. */
+    public String sealSignIn(String content, Duration lifetime) {
+        String note = clock.instant().plus(lifetime).getEpochSecond() + " " + content;
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(masterKey.seal(note, SIGN_IN));
+    }
+
+    /** Returns empty if the cookie has expired or is none of ours. */
+    public Optional<String> openSignIn(String cookie) {
+        try {
+            String[] note = masterKey
+                    .open(Base64.getUrlDecoder().decode(cookie), SIGN_IN)
+                    .split(" ", 2);
+            return Long.parseLong(note[0]) > clock.instant().getEpochSecond() ? Optional.of(note[1]) : Optional.empty();
         } catch (IllegalArgumentException | IllegalStateException e) {
             return Optional.empty();
         }

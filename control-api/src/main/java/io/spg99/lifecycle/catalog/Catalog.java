@@ -23,6 +23,9 @@ public final class Catalog implements AutoCloseable {
     private final BranchPasswords branchPasswords;
     private final ApiKeys apiKeys;
     private final SqlLogins sqlLogins;
+    private final GrantRows grants;
+    private final SignIns signIns;
+    private final People people;
     private final EventRows events;
     private final LogRows logs;
     private final StatementRows statements;
@@ -50,6 +53,9 @@ public final class Catalog implements AutoCloseable {
         this.apiKeys = new ApiKeys(sql, secrets, clock);
         this.sqlLogins = new SqlLogins(sql, secrets, clock, logins);
         this.imports = new ImportRows(sql, clock, logins);
+        this.grants = new GrantRows(sql, secrets, clock, logins);
+        this.signIns = new SignIns(sql, secrets, clock);
+        this.people = new People(sql, clock, logins);
         this.search = new DatabaseSearch(sql);
         this.answers = new KeptAnswers(sql, masterKey, clock);
         this.browsers = new BrowserLogins(sql, masterKey, secrets, clock);
@@ -210,6 +216,18 @@ public final class Catalog implements AutoCloseable {
 
     public SqlLogins sqlLogins() {
         return sqlLogins;
+    }
+
+    public GrantRows grants() {
+        return grants;
+    }
+
+    public SignIns signIns() {
+        return signIns;
+    }
+
+    public People people() {
+        return people;
     }
 
     public EventRows events() {

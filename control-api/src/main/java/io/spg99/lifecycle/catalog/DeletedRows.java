@@ -93,6 +93,7 @@ public final class DeletedRows {
     static void hide(Connection connection, String databaseId, Instant now) throws SQLException {
         String hide = "UPDATE catalog.database SET name = NULL WHERE id = ? RETURNING tenant_id";
         String tenantId = one(connection, hide, TEXT, databaseId);
+        update(connection, "DELETE FROM catalog.sign_in_grant WHERE database_id = ?", databaseId);
         update(connection, "DELETE FROM catalog.api_key WHERE database_id = ?", databaseId);
         Tenants.removeIfEmpty(connection, tenantId);
         UsageRows.end(connection, databaseId, now);

@@ -94,6 +94,7 @@ final class Migrations {
                     statement.execute(script("jobs.sql"));
                     statement.execute(script("limited-keys.sql"));
                     statement.execute(script("sql-logins.sql"));
+                    statement.execute(script("grants.sql"));
                     // Each of these waits after its own upgrade, and a later upgrade must not make it wait again.
                     for (Format format : List.of(Format.V9, Format.V12)) {
                         statement.execute(script("upgrades.sql")

@@ -224,7 +224,8 @@ public final class Tenants {
                 WITH hidden AS (
                     UPDATE catalog.tenant t SET name = NULL WHERE id = ? AND deleting AND name IS NOT NULL
                     AND NOT EXISTS (SELECT FROM catalog.listed_database d WHERE d.tenant_id = t.id)
-                    RETURNING id)
+                    RETURNING id),
+                grants AS (DELETE FROM catalog.sign_in_grant WHERE tenant_id IN (SELECT id FROM hidden))
                 DELETE FROM catalog.api_key WHERE tenant_id IN (SELECT id FROM hidden)""", tenantId);
     }
 }

@@ -6,6 +6,8 @@ import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.storage.time.ClusterClock;
 import java.net.InetAddress;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,11 @@ record ApiRequest(
             throw new IllegalStateException("route has no such part: name=" + name);
         }
         return value;
+    }
+
+    /** Returns the text of a part of the path, which is percent-encoded. A plus sign is no space there. */
+    static String decode(String part) {
+        return URLDecoder.decode(part.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
     ApiRequest with(JsonBody read) {

@@ -44,7 +44,7 @@ final class AuditRecorder {
         }
         AuditedRequest audited = new AuditedRequest(rows, route, request);
         return answer.apply(audited.attach()).thenCompose(response -> {
-            AuditEntry entry = audited.entry(action(route), RequestOrigin.of(request, proxies), response);
+            AuditEntry entry = audited.entry(action(route, audited), RequestOrigin.of(request, proxies), response);
             // SQL and reads of credentials can be an application's regular traffic.
             boolean mayShare = route.isRaw() || route.method().equals(HttpMethods.GET);
             boolean routine = response.getAttribute(OperationLog.ROUTINE).isPresent();
@@ -58,14 +58,23 @@ final class AuditRecorder {
                 .completeOnTimeout(Done.getInstance(), STORE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** {@code /sql} is left out because it takes a database's password: it is a client connection by other means. */
+    /**
+     * {@code /sql} is left out because it takes a database's password: it is a client connection by other means. The
+     * beginning of a sign-in changes nothing.
+     */
     static boolean isRecorded(Route route) {
         return route.method().equals(HttpMethods.GET)
                 ? route.pattern().endsWith("/credentials") || route.pattern().startsWith(ScheduledJobRoutes.JOBS)
-                : !route.pattern().equals("/sql");
+                : !route.pattern().equals("/sql") && !route.pattern().equals(BrowserSignIn.BEGIN);
     }
 
-    private String action(Route route) {
+    private String action(Route route, AuditedRequest request) {
+        if (route.pattern().equals(BrowserSignIn.LOGIN_CODES)) {
+            return "confirmLogin";
+        }
+        if (route.pattern().equals(ConsoleRoutes.SESSION) && request.isSignIn()) {
+            return "signIn";
+        }
         if (route.pattern().equals(ConsoleRoutes.SESSION)) {
             return route.method().equals(HttpMethods.POST) ? "logIn" : "logOut";
         }

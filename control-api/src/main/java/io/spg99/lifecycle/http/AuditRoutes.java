@@ -17,7 +17,7 @@ record AuditRoutes(AuditRows rows) {
 
     List<Route> routes() {
         return List.of(Route.get("/v2/audit", this::list)
-                .query("since", "until", "tenant", "database", "key", "action", "result", "before", "limit"));
+                .query("since", "until", "tenant", "database", "key", "person", "action", "result", "before", "limit"));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -56,7 +56,8 @@ record AuditRoutes(AuditRows rows) {
                 database.map(text -> text.substring(text.indexOf('/') + 1)),
                 text(request, "key"),
                 text(request, "action"),
-                result);
+                result,
+                text(request, "person"));
     }
 
     private static Optional<String> text(ApiRequest request, String name) {

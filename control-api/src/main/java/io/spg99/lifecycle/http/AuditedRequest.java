@@ -9,6 +9,7 @@ import io.spg99.lifecycle.catalog.AuditEntry;
 import io.spg99.lifecycle.catalog.AuditEntry.Field;
 import io.spg99.lifecycle.catalog.AuditRows;
 import io.spg99.lifecycle.catalog.AuditRows.Names;
+import io.spg99.lifecycle.catalog.Person;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
@@ -59,6 +60,7 @@ final class AuditedRequest implements Audit {
 
     // These are set by the threads that handle the request.
     private volatile Optional<ApiKey> caller = Optional.empty();
+    private volatile Optional<Person> person = Optional.empty();
     private volatile Names names = Names.NONE;
     private volatile Map<String, String> query = Map.of();
     private volatile JsonBody body = JsonBody.EMPTY;
@@ -85,6 +87,7 @@ final class AuditedRequest implements Audit {
 
     private CompletionStage<ApiKey> identify(ApiKey key) {
         caller = Optional.of(key);
+        person = key.signIn().map(Person::of);
         if (path.keySet().stream().noneMatch(LOOKED_UP::contains)) {
             return completedStage(key);
         }
@@ -92,6 +95,16 @@ final class AuditedRequest implements Audit {
             names = found;
             return key;
         });
+    }
+
+    /** Notes whom a provider has confirmed, also if no grant gives them a key. */
+    static void signedIn(HttpRequest request, Person person) {
+        request.getAttribute(KEY).ifPresent(audited -> audited.person = Optional.of(person));
+    }
+
+    /** Returns true if the request to the Console's session is a step of a sign-in. */
+    boolean isSignIn() {
+        return BrowserSignIn.isStep(body);
     }
 
     /** Notes the query and the body, whose names have been checked against the route. */
@@ -183,21 +196,22 @@ final class AuditedRequest implements Audit {
                 ownTenant.or(names::tenantId),
                 tenant.map(AuditFields::clean),
                 new AuditEntry.Body(
-                        caller.map(ApiKey::id),
-                        caller.map(ApiKey::name).map(AuditFields::clean),
-                        origin.client(),
-                        origin.address(),
-                        origin.forwardedFor(),
-                        action,
-                        names.database()
-                                .or(() -> newName(DATABASE).filter(name -> namesAreValid))
-                                .map(AuditFields::clean),
-                        target(accepted).map(AuditFields::clean),
-                        fields,
-                        changes,
-                        failed ? AuditEntry.FAILED : accepted ? AuditEntry.OK : AuditEntry.REFUSED,
-                        status,
-                        error));
+                                caller.map(ApiKey::id),
+                                caller.map(ApiKey::name).map(AuditFields::clean),
+                                origin.client(),
+                                origin.address(),
+                                origin.forwardedFor(),
+                                action,
+                                names.database()
+                                        .or(() -> newName(DATABASE).filter(name -> namesAreValid))
+                                        .map(AuditFields::clean),
+                                target(accepted).map(AuditFields::clean),
+                                fields,
+                                changes,
+                                failed ? AuditEntry.FAILED : accepted ? AuditEntry.OK : AuditEntry.REFUSED,
+                                status,
+                                error)
+                        .by(person));
     }
 
     /** A tenant must not learn about another tenant's keys, nor whether a tenant that its key has named exists. */
@@ -239,7 +253,7 @@ final class AuditedRequest implements Audit {
         return names.key()
                 .or(() -> path.entrySet().stream()
                         .filter(part -> accepted && !LOOKED_UP.contains(part.getKey()))
-                        .map(Map.Entry::getValue)
+                        .map(part -> ApiRequest.decode(part.getValue()))
                         .findFirst())
                 .or(() -> body.shown("name")
                         .filter(name -> accepted && bodyNames().equals("target")));

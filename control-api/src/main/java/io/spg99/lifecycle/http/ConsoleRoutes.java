@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -24,9 +25,11 @@ final class ConsoleRoutes {
 
     private final Catalog catalog;
     private final ConsoleFiles files = new ConsoleFiles();
+    private final BrowserSignIn signIn;
 
-    ConsoleRoutes(ApiServices services) {
+    ConsoleRoutes(ApiServices services, Config config) {
         this.catalog = services.catalog();
+        this.signIn = new BrowserSignIn(services, config);
     }
 
     List<Route> routes() {
@@ -34,7 +37,11 @@ final class ConsoleRoutes {
         return List.of(
                 Route.get("/", request -> file(request, files.own("index.html")))
                         .open(),
-                Route.post(SESSION, this::login).open().body(List.of("key", "link")),
+                Route.post(SESSION, this::login).open().body(List.of("key", "link", "code", "state", "iss", "grant")),
+                Route.post(BrowserSignIn.BEGIN, this::beginSignIn).open().body(List.of("provider")),
+                Route.post(BrowserSignIn.LOGIN_CODES, signIn::confirm)
+                        .forBranchKeys()
+                        .body(List.of("challenge")),
                 Route.delete(SESSION, this::logout).open(),
                 Route.get("/console/{file}", request -> file(request, files.own(request.path("file"))))
                         .open(),
@@ -79,9 +86,17 @@ final class ConsoleRoutes {
                 .withEntity(ContentTypes.parse(content.type()), gzip ? content.gzipped() : content.bytes()));
     }
 
-    /** Logs in with an API key, or with the token of a login link. */
+    private CompletionStage<HttpResponse> beginSignIn(ApiRequest request) {
+        requireOwnPage(request);
+        return signIn.begin(request);
+    }
+
+    /** Logs in with an API key, with the token of a login link, or as the last step of a sign-in. */
     private CompletionStage<HttpResponse> login(ApiRequest request) {
         requireOwnPage(request);
+        if (BrowserSignIn.isStep(request.body())) {
+            return signIn.step(request);
+        }
         Optional<String> link = request.body().secret("link");
         CompletionStage<Optional<ApiKey>> found = link.isPresent()
                 ? catalog.browsers()
@@ -119,7 +134,8 @@ final class ConsoleRoutes {
                 .thenCompose(key -> key.isPresent()
                         ? AuditedRequest.identify(request.http(), key.get()).thenApply(Optional::of)
                         : completedStage(key))
-                .thenCompose(key -> catalog.browsers().end(session));
+                .thenCompose(key -> catalog.signIns().logOut(session.keyId()))
+                .thenCompose(done -> catalog.browsers().end(session));
     }
 
     private static void requireOwnPage(ApiRequest request) {

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
+import io.spg99.lifecycle.catalog.People;
 import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.KeptLimit;
@@ -8,6 +9,8 @@ import io.spg99.lifecycle.operation.OperationServices;
 import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.role.RoleListener;
+import io.spg99.lifecycle.signin.ProviderSettings;
+import io.spg99.lifecycle.signin.SignInRefused;
 import io.spg99.settings.LibraryNames;
 import java.net.BindException;
 import java.time.Duration;
@@ -109,6 +112,10 @@ public final class HttpApi {
                         new UsageRoutes(services.catalog()).routes(),
                         new MetricsRoutes(services.catalog()).routes(),
                         new KeyRoutes(services, settings).routes(),
+                        new SignInRoutes(services.catalog(), config).routes(),
+                        new GrantRoutes(services, new KeyRoutes(services, settings), ProviderSettings.all(config))
+                                .routes(),
+                        new PeopleRoutes(services.catalog().people()).routes(),
                         new RequiredScriptRoutes(services).routes(),
                         new TenantRoutes(services, settings, operations).routes(),
                         new AllDatabasesRoutes(services).routes(),
@@ -164,7 +171,7 @@ public final class HttpApi {
         List<Route> routes = Stream.of(
                         routes(services, settings, sql, system.settings().config()),
                         sql.doors(),
-                        new ConsoleRoutes(services).routes())
+                        new ConsoleRoutes(services, system.settings().config()).routes())
                 .flatMap(List::stream)
                 .toList();
         CatalogRequestServices requests = new CatalogRequestServices(system, services);
@@ -339,6 +346,8 @@ public final class HttpApi {
     static ApiError error(Throwable failure) {
         return switch (Refused.cause(failure)) {
             case ApiError error -> error;
+            case SignInRefused refused -> ApiError.unauthorized().withMessage(String.valueOf(refused.getMessage()));
+            case People.HasGlobalKey global -> ApiError.forbidden(String.valueOf(global.getMessage()), Map.of());
             case KeyRotation.Refused refused -> ApiError.conflict(String.valueOf(refused.getMessage()));
             case UnknownTimelines.Refused refused -> TimelineRoutes.error(refused);
             case IllegalUriException illegal ->

@@ -39,10 +39,10 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
     private static final String SQL = "sql";
     private static final String LASTING = "lasting";
 
-    private static final List<String> SCOPES =
+    static final List<String> SCOPES =
             Arrays.stream(Scope.values()).map(Scope::word).toList();
 
-    private static final List<String> PERMISSIONS =
+    static final List<String> PERMISSIONS =
             Arrays.stream(Permission.values()).map(Permission::word).toList();
 
     List<Route> routes() {
@@ -116,7 +116,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return limits.isPresent() ? services.require(Feature.LIMITED_KEYS) : completedStage(null);
     }
 
-    private static Scope defaultScope(JsonBody body) {
+    static Scope defaultScope(JsonBody body) {
         if (body.has("database")) {
             return Scope.BRANCHES;
         }
@@ -142,7 +142,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                                         .createBranchKey(name, tenant, parent, expiresAt, limits))));
     }
 
-    private CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {
+    CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {
         return services.catalog()
                 .databases()
                 .find(tenant.id(), database)
@@ -181,7 +181,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return Responses.json(StatusCodes.CREATED, json);
     }
 
-    private CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {
+    CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {
         if (scope != Scope.TENANT && scope != Scope.BRANCHES) {
             if (body.has("tenant")) {
                 throw ApiError.field(

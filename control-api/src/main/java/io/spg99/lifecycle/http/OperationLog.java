@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.AuditRows.Names;
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.model.Operation;
@@ -62,8 +63,14 @@ record OperationLog(EventRows events, OperationIds names) {
                                 .or(() -> Optional.ofNullable(request.path().get("node")))
                                 .or(() -> Optional.ofNullable(request.path().get("group")))
                                 .or(() -> Optional.ofNullable(request.path().get("timeline")))
+                                .or(() -> Optional.ofNullable(request.path().get("grant")))
+                                .or(() -> Optional.ofNullable(request.path().get("person"))
+                                        .map(ApiRequest::decode))
                                 .or(() -> sent),
-                request.key().name(),
+                request.key()
+                        .signIn()
+                        .map(ApiKey.SignIn::person)
+                        .orElse(request.key().name()),
                 request.fromConsole() ? "console" : "api",
                 AuditedRequest.changes(request.http()),
                 response.getAttribute(FROM),

@@ -2,7 +2,9 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.BrowserLogins;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.headers.Cookie;
@@ -12,17 +14,32 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 /** How a browser carries its session, and how a request that comes of itself is told from one that another site has caused. */
 final class SessionCookie {
 
+    private static final String SESSION = "spg99_session";
+
+    /** This cookie carries a sign-in from one step to the next. */
+    private static final String SIGN_IN = "spg99_sign_in";
+
+    private static final Pattern ORIGIN = Pattern.compile("https?://[\\w.:\\[\\]-]{1,300}");
+
     private SessionCookie() {}
 
     /** Cookies of one host are shared by its ports: each platform there has a name of its own. */
-    private static String name(HttpRequest request) {
+    private static String name(String kind, HttpRequest request) {
         String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
         String port = host.substring(host.lastIndexOf(':') + 1);
-        return "spg99_session" + (port.matches("\\d{1,5}") ? "_" + port : "");
+        return kind + (port.matches("\\d{1,5}") ? "_" + port : "");
     }
 
     static Optional<String> read(HttpRequest request) {
-        String name = name(request);
+        return read(SESSION, request);
+    }
+
+    static Optional<String> readSignIn(HttpRequest request) {
+        return read(SIGN_IN, request);
+    }
+
+    private static Optional<String> read(String kind, HttpRequest request) {
+        String name = name(kind, request);
         for (HttpHeader header : request.getHeaders()) {
             if (header instanceof Cookie cookie) {
                 for (HttpCookiePair pair : cookie.getCookies()) {
@@ -36,22 +53,40 @@ final class SessionCookie {
     }
 
     static HttpHeader set(HttpRequest request, String session) {
-        return cookie(request, session, BrowserLogins.SESSION.toSeconds());
+        return cookie(SESSION, request, session, BrowserLogins.SESSION.toSeconds());
     }
 
     static HttpHeader clear(HttpRequest request) {
-        return cookie(request, "", 0);
+        return cookie(SESSION, request, "", 0);
     }
 
-    private static HttpHeader cookie(HttpRequest request, String value, long seconds) {
-        boolean secure = request.getUri().getScheme().equals("https")
+    static HttpHeader setSignIn(HttpRequest request, String value, Duration lifetime) {
+        return cookie(SIGN_IN, request, value, lifetime.toSeconds());
+    }
+
+    private static HttpHeader cookie(String kind, HttpRequest request, String value, long seconds) {
+        return RawHeader.create(
+                "Set-Cookie",
+                name(kind, request) + "=" + value + "; Path=/; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict"
+                        + (isSecure(request) ? "; Secure" : ""));
+    }
+
+    private static boolean isSecure(HttpRequest request) {
+        return request.getUri().getScheme().equals("https")
                 || request.getHeader("X-Forwarded-Proto")
                         .filter(header -> header.value().equals("https"))
                         .isPresent();
-        return RawHeader.create(
-                "Set-Cookie",
-                name(request) + "=" + value + "; Path=/; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict"
-                        + (secure ? "; Secure" : ""));
+    }
+
+    /** Returns the Console's scheme and host as the browser sees them. A proxy may have changed the header Host. */
+    static String pageOrigin(HttpRequest request) {
+        String scheme = isSecure(request) ? "https://" : "http://";
+        return request.getHeader("Origin")
+                .map(HttpHeader::value)
+                .filter(ORIGIN.asMatchPredicate())
+                .or(() -> request.getHeader("Host").map(host -> scheme + host.value()))
+                .filter(ORIGIN.asMatchPredicate())
+                .orElseThrow(ApiError::otherSite);
     }
 
     /** Browsers say where a request comes from; one that says nothing, or something else, is refused. */

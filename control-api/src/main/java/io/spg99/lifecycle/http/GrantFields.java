@@ -1,0 +1,163 @@
+package io.spg99.lifecycle.http;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Grant;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.catalog.SqlAccess;
+import io.spg99.lifecycle.catalog.SqlLogins;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.signin.Claims;
+import io.spg99.lifecycle.signin.ProviderSettings;
+import io.spg99.settings.Durations;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+
+/** Reads a grant from a request. Its scope and permissions follow the rules of a key. */
+record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
+
+    static final List<String> NAMES = List.of(
+            "name",
+            "provider",
+            "claims",
+            "scope",
+            "tenant",
+            "database",
+            "permissions",
+            "sql",
+            "lasting",
+            "key_lifetime");
+
+    private static final Set<Permission> OF_BRANCH_KEYS =
+            Set.of(Permission.CAN_CREATE_DB, Permission.CAN_SCALE, Permission.CAN_DELETE);
+
+    /** Nothing tells the platform that a person has left, so this bounds how long they keep their access. */
+    private static final Duration LONGEST_LIFETIME = Duration.ofDays(1);
+
+    private static final int MOST_CLAIMS = 20;
+    private static final Pattern CLAIM_TEXT = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,500}");
+
+    CompletionStage<Grant.Terms> read(JsonBody body) {
+        ProviderSettings provider = provider(body);
+        Map<String, String> claims = claims(body);
+        Scope scope = body.word("scope", Scope::parse, KeyRoutes.SCOPES).orElse(KeyRoutes.defaultScope(body));
+        Set<Permission> permissions = permissions(body, scope);
+        ApiKey.Limits limits = new ApiKey.Limits(sql(body), body.bool("lasting").orElse(false));
+        Duration lifetime = lifetime(body).orElse(provider.usualKeyLifetime());
+        Optional<String> database = body.label("database");
+        if (database.isPresent() != (scope == Scope.BRANCHES)) {
+            throw ApiError.field("database", "must name the parent with scope branches, and is allowed only then");
+        }
+        return keys.tenant(scope, body)
+                .thenCompose(tenant -> parent(tenant, database)
+                        .thenApply(parent -> new Grant.Terms(
+                                provider.name(),
+                                claims,
+                                scope,
+                                tenant.map(Tenant::id),
+                                tenant.map(Tenant::name),
+                                parent,
+                                permissions,
+                                limits,
+                                lifetime)));
+    }
+
+    private CompletionStage<Optional<ApiKey.Parent>> parent(Optional<Tenant> tenant, Optional<String> database) {
+        return database.isEmpty()
+                ? completedStage(Optional.empty())
+                : keys.parent(tenant.orElseThrow(), database.get())
+                        .thenApply(spec -> Optional.of(new ApiKey.Parent(spec.databaseId(), spec.name())));
+    }
+
+    private ProviderSettings provider(JsonBody body) {
+        if (providers.isEmpty()) {
+            throw ApiError.badField(
+                    "provider", "this platform has no provider: add one to " + ProviderSettings.PATH + " first");
+        }
+        return body.word(
+                        "provider",
+                        name -> providers.stream()
+                                .filter(known -> known.name().equals(name))
+                                .findFirst(),
+                        providers.stream().map(ProviderSettings::name).toList())
+                .orElseThrow(() -> JsonBody.missing("provider"));
+    }
+
+    /** A number or a boolean counts as its text, because YAML turns an unquoted ID into a number. */
+    private static Map<String, String> claims(JsonBody body) {
+        JsonNode given = body.tree().path("claims");
+        if (body.has("claims") && !given.isObject()) {
+            throw ApiError.field("claims", "must be an object, like {\"groups\": \"shop\"}");
+        }
+        Map<String, String> claims = new HashMap<>();
+        given.forEachEntry((name, value) -> {
+            if (!(value.isTextual() || value.isIntegralNumber() || value.isBoolean())
+                    || !isClaimText(name)
+                    || !isClaimText(value.asText())) {
+                throw ApiError.field(
+                        "claims", "must give each claim one value; names and values are lines of 1 to 500 characters");
+            }
+            claims.put(name, value.asText());
+        });
+        if (claims.size() > MOST_CLAIMS) {
+            throw ApiError.field("claims", "must not have more than " + MOST_CLAIMS + " claims");
+        }
+        if (Claims.matchEverybody(claims.keySet())) {
+            throw ApiError.field(
+                    "claims",
+                    "must have a claim that only some tokens have, such as groups or repository_id;"
+                            + " otherwise the grant would admit everybody whom the provider knows");
+        }
+        return claims;
+    }
+
+    private static boolean isClaimText(String text) {
+        return !text.isBlank() && CLAIM_TEXT.matcher(text).matches();
+    }
+
+    private static Set<Permission> permissions(JsonBody body, Scope scope) {
+        Set<Permission> given = Set.copyOf(body.words("permissions", Permission::parse, KeyRoutes.PERMISSIONS));
+        if (scope == Scope.TENANT && given.contains(Permission.CAN_CREATE_TENANT)) {
+            throw ApiError.badField(
+                    "permissions",
+                    "a grant for one tenant cannot have can_create_tenant: leave it out, or use scope account");
+        }
+        if (scope != Scope.BRANCHES) {
+            return given;
+        }
+        if (!given.isEmpty() && !given.equals(OF_BRANCH_KEYS)) {
+            throw ApiError.badField(
+                    "permissions", "a grant for branches has fixed permissions: leave out field \"permissions\"");
+        }
+        return OF_BRANCH_KEYS;
+    }
+
+    private static SqlAccess sql(JsonBody body) {
+        SqlAccess access = body.word("sql", SqlAccess::parse, List.of("none", "read", "owner", "role:NAME"))
+                .orElse(SqlAccess.NONE);
+        if (access instanceof SqlAccess.Role) {
+            SqlLogins.whyImpossible(access).ifPresent(reason -> {
+                throw ApiError.badField("sql", reason);
+            });
+        }
+        return access;
+    }
+
+    private static Optional<Duration> lifetime(JsonBody body) {
+        return body.value(
+                "key_lifetime",
+                text -> Durations.parseWithUnit(text)
+                        .map(time -> Duration.ofSeconds(time.toSeconds()))
+                        .filter(time -> !time.isZero() && time.compareTo(LONGEST_LIFETIME) <= 0),
+                "must be a duration with a unit, from 1s to 24h, such as 30m or 8h");
+    }
+}

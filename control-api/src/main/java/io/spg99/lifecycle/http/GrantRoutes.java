@@ -1,0 +1,137 @@
+package io.spg99.lifecycle.http;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.Grant;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Rights;
+import io.spg99.lifecycle.signin.ProviderSettings;
+import io.spg99.settings.Durations;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Lists and changes grants. A grant can give any key, so only a global key with all permissions changes one. */
+record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> providers) {
+
+    private static final String ONE = "/v2/grants/{grant}";
+
+    List<Route> routes() {
+        return List.of(
+                Route.get("/v2/providers", this::listProviders).accountWide(),
+                Route.post("/v2/grants", this::create).forAdmins().body(GrantFields.NAMES),
+                Route.get("/v2/grants", this::list).accountWide().query("limit", "offset"),
+                Route.get(ONE, this::get).accountWide(),
+                Route.put(ONE, this::put).forAdmins().body(GrantFields.NAMES),
+                Route.delete(ONE, this::delete).forAdmins());
+    }
+
+    private CompletionStage<HttpResponse> listProviders(ApiRequest request) {
+        return completedStage(Responses.ok(
+                Map.of("items", providers.stream().map(GrantRoutes::json).toList())));
+    }
+
+    private CompletionStage<HttpResponse> create(ApiRequest request) {
+        requireGlobal(request);
+        String name = request.body().name("name");
+        return terms(request.body())
+                .thenCompose(terms -> services.catalog().grants().create(name, terms))
+                .thenApply(grant -> Responses.json(StatusCodes.CREATED, json(grant)));
+    }
+
+    private CompletionStage<HttpResponse> put(ApiRequest request) {
+        requireGlobal(request);
+        String name = request.name("grant");
+        if (!request.body().text("name").orElse(name).equals(name)) {
+            throw ApiError.field("name", "must be the name in the path, because a grant cannot be renamed");
+        }
+        return terms(request.body())
+                .thenCompose(terms -> services.catalog().grants().put(name, terms))
+                .thenApply(stored ->
+                        Responses.json(stored.isNew() ? StatusCodes.CREATED : StatusCodes.OK, json(stored.grant())));
+    }
+
+    private CompletionStage<Grant.Terms> terms(JsonBody body) {
+        return new GrantFields(keys, providers)
+                .read(body)
+                .thenCompose(terms -> services.require(Feature.GRANTS).thenApply(open -> terms));
+    }
+
+    private CompletionStage<HttpResponse> delete(ApiRequest request) {
+        requireGlobal(request);
+        return services.catalog()
+                .grants()
+                .delete(existingName(request))
+                .thenApply(found -> Responses.ok(json(found.orElseThrow(GrantRoutes::noGrant))));
+    }
+
+    private CompletionStage<HttpResponse> get(ApiRequest request) {
+        return services.catalog()
+                .grants()
+                .find(existingName(request))
+                .thenApply(found -> found.filter(grant -> grant.terms().scope() != Scope.GLOBAL
+                                || request.key().scope() == Scope.GLOBAL)
+                        .orElseThrow(GrantRoutes::noGrant))
+                .thenApply(grant -> Responses.ok(json(grant)));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        int limit = request.limit();
+        long offset = request.offset();
+        return services.catalog()
+                .grants()
+                .list(request.key(), limit, offset)
+                .thenApply(page -> Responses.page(page.map(GrantRoutes::json), limit, offset));
+    }
+
+    private static void requireGlobal(ApiRequest request) {
+        Rights.requireGlobal(request.asCaller(), "only a global API key can change grants");
+    }
+
+    private static String existingName(ApiRequest request) {
+        return Optional.of(request.path("grant")).filter(ObjectName::isValid).orElseThrow(GrantRoutes::noGrant);
+    }
+
+    private static Refused noGrant() {
+        return Refused.missing("grant", "there is no such grant: GET /v2/grants lists the grants");
+    }
+
+    private static Map<String, Object> json(ProviderSettings provider) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("name", provider.name());
+        json.put("issuer", provider.issuer());
+        json.put("kind", provider.isForPeople() ? "people" : "ci");
+        json.put("audience", provider.audience());
+        json.put("key_lifetime", Durations.format(provider.usualKeyLifetime()));
+        return json;
+    }
+
+    static Map<String, Object> json(Grant grant) {
+        Grant.Terms terms = grant.terms();
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", grant.id());
+        json.put("name", grant.name());
+        json.put("provider", terms.provider());
+        json.put("claims", terms.claims());
+        json.put("scope", terms.scope().word());
+        json.put("tenant", terms.tenant());
+        json.put("database", terms.parent().map(ApiKey.Parent::name));
+        json.put(
+                "permissions",
+                terms.permissions().stream().sorted().map(Permission::word).toList());
+        json.put("sql", terms.limits().sql().word());
+        json.put("lasting", terms.limits().lasting());
+        json.put("key_lifetime", Durations.format(terms.keyLifetime()));
+        json.put("created_at", grant.createdAt());
+        return json;
+    }
+}

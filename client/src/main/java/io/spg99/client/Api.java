@@ -370,12 +370,7 @@ final class Api {
                                 ? "%s requires an API key: set SPG99_TOKEN, or use 'spg99 login %s'"
                                         .formatted(server.url(), server.url())
                                 : "%s rejected the API key in %s: it is wrong, revoked or expired%s"
-                                        .formatted(
-                                                server.url(),
-                                                server.keyOrigin(),
-                                                server.nodeSecret().isPresent()
-                                                        ? "; 'spg99 key recover' creates a new one"
-                                                        : ""));
+                                        .formatted(server.url(), server.keyOrigin(), howToGetAKey()));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
                 Failure.failed(knows(path) ? Refusals.notFound(path, answer, message) : tooOld());
@@ -388,6 +383,13 @@ final class Api {
                         : Failure.failed(message);
             }
         };
+    }
+
+    private String howToGetAKey() {
+        if (server.hasKeyOfSignIn()) {
+            return "; to sign in again, repeat 'spg99 login' with --sso or --grant";
+        }
+        return server.nodeSecret().isPresent() ? "; 'spg99 key recover' creates a new one" : "";
     }
 
     String tooOld() {

@@ -21,27 +21,27 @@ final class ApplyCommand {
     private ApplyCommand() {}
 
     static Command command() {
-        Command command =
-                Command.of("apply", "", "Create and change tenants and databases to match a file.", ApplyCommand::run);
+        Command command = Command.of(
+                "apply", "", "Create and change tenants, databases and grants to match a file.", ApplyCommand::run);
         return Watch.withLongTimeout(command, "Stop waiting for a new branch after this long, with exit code 5")
                 .option("-f, --file FILE", "The file, in YAML or JSON; '-' is standard input.")
                 .option("--dry-run", "Check the file and print the changes, but do not make them.")
                 .option(
                         "--prune",
-                        "Also delete the tenants and databases that the file does not name, except branches.")
+                        "Also delete the tenants and databases that the file does not name, except branches; with 'grants', also grants.")
                 .option("-y, --yes", "Do not ask before databases or history are deleted.")
                 .examples("-f platform.yaml", "-f platform.yaml --prune --dry-run");
     }
 
     private static void run(Call call) throws IOException {
         DesiredState wanted = DesiredState.read(call.caller(), call.required("--file"));
-        if (call.has("--prune") && wanted.tenants().isEmpty()) {
+        if (call.has("--prune") && wanted.tenants().isEmpty() && wanted.grants().isEmpty()) {
             throw Failure.failed("the file names no tenant: --prune would delete all tenants and databases");
         }
         String server = call.serverUrl();
         List<Change> changes;
         try {
-            changes = differences(call.api(), wanted, call.has("--prune"));
+            changes = differencesWithGrants(call.api(), wanted, call.has("--prune"));
             Preflight.check(call.api(), changes);
         } catch (Failure e) {
             throw e.with("nothing was changed");
@@ -66,6 +66,14 @@ final class ApplyCommand {
                 changes.stream().filter(Change::deletes).map(Change::name).toList();
         if (!doomed.isEmpty()) {
             call.confirm("Delete %s on %s and all their data?".formatted(String.join(", ", doomed), server));
+        }
+        List<String> grants = changes.stream()
+                .filter(change -> change.kind() == Kind.DELETE_GRANT)
+                .map(Change::name)
+                .toList();
+        if (!grants.isEmpty()) {
+            call.confirm(
+                    "Delete the grants %s on %s, and revoke their keys?".formatted(String.join(", ", grants), server));
         }
         changes.stream()
                 .filter(change -> change.kind() == Kind.CHANGE_DATABASE)
@@ -109,6 +117,17 @@ final class ApplyCommand {
             }
             made++;
         }
+    }
+
+    /** A grant needs its tenant or database, and ends with it. A file with only grants prunes no tenant. */
+    private static List<Change> differencesWithGrants(Api api, DesiredState wanted, boolean prune) {
+        List<Change> others =
+                differences(api, wanted, prune && !wanted.tenants().isEmpty());
+        List<Change> changes = new ArrayList<>(others);
+        int firstDeletion =
+                (int) others.stream().filter(change -> !change.deletes()).count();
+        wanted.grants().ifPresent(grants -> changes.addAll(firstDeletion, GrantChanges.of(api, grants, prune, others)));
+        return changes;
     }
 
     /** Deletions come last, so that nothing is lost if an earlier change fails. */
@@ -248,7 +267,7 @@ final class ApplyCommand {
         return objects.values().stream().filter(object -> !isDeleting(object)).toList();
     }
 
-    private static Map<String, Json> byName(List<Json> objects) {
+    static Map<String, Json> byName(List<Json> objects) {
         Map<String, Json> byName = new LinkedHashMap<>();
         objects.forEach(object -> byName.put(object.text("name"), object));
         return byName;

@@ -12,7 +12,7 @@ final class AuditCommand {
     private static final String PATH = "/v2/audit";
 
     /** The other actions have the names of the API's operations. */
-    private static final List<String> ACTIONS_WITHOUT_ROUTE = List.of("logIn", "logOut");
+    private static final List<String> ACTIONS_WITHOUT_ROUTE = List.of("logIn", "logOut", "confirmLogin");
 
     private static final int DEFAULT_LIMIT = 50;
 
@@ -30,6 +30,7 @@ final class AuditCommand {
                 .option("--until TIME", "The end, in the same forms.")
                 .option("--tenant TENANT", "Only entries about this tenant. The argument may also be a tenant.")
                 .option("--key KEY", "Only requests with the API key of this name or ID.")
+                .option("--person PERSON", "Only requests of the person or CI job with this name or subject.")
                 .option("--action ACTION", "Only this action, such as deleteDatabase.")
                 .option("--result ok|refused|failed", "Only requests with this result.")
                 .option("--limit N", "Show at most this many entries (default: " + DEFAULT_LIMIT + ").")
@@ -51,8 +52,7 @@ final class AuditCommand {
             requireKnownFilters(call);
         }
         Output output = call.output();
-        output.list(
-                output.isTable() ? entries.stream().map(AuditCommand::row).toList() : entries,
+        List<String> columns = new ArrayList<>(List.of(
                 "TIME=at",
                 "KEY=key",
                 "CLIENT=client",
@@ -60,7 +60,13 @@ final class AuditCommand {
                 "ACTION=action",
                 "OBJECT=object",
                 "RESULT=result",
-                "DETAILS=details");
+                "DETAILS=details"));
+        if (entries.stream().anyMatch(entry -> entry.has("person"))) {
+            columns.add(1, "PERSON=person");
+        }
+        output.list(
+                output.isTable() ? entries.stream().map(AuditCommand::row).toList() : entries,
+                columns.toArray(String[]::new));
         call.caller().out().flush();
         if (entries.isEmpty()) {
             call.say("The audit log has no such entry.");
@@ -77,7 +83,7 @@ final class AuditCommand {
                     .orElse("");
             path = Api.query(path, name, time);
         }
-        for (String name : List.of("key", "action", "result")) {
+        for (String name : List.of("key", "person", "action", "result")) {
             path = Api.query(path, name, call.value("--" + name).orElse(""));
         }
         return path;
@@ -94,6 +100,11 @@ final class AuditCommand {
                 .filter(object -> !object.isBlank() && hasNoEntry(api, pathOf(object)))
                 .ifPresent(object -> api.get(DatabaseName.pathOfEither(object)));
         unseen(call, "key").ifPresent(key -> requireKey(api, key));
+        unseen(call, "person").ifPresent(person -> {
+            throw Failure.failed(
+                    "the audit log does not know '%s': 'spg99 audit --action signIn' shows who has signed in"
+                            .formatted(person));
+        });
         unseen(call, "action").ifPresent(action -> requireAction(api, action));
     }
 
@@ -138,6 +149,7 @@ final class AuditCommand {
         String count = entry.number("count") > 1 ? " (" + entry.text("count") + " times)" : "";
         return Json.object()
                 .with("at", entry.get("at"))
+                .with("person", entry.get("person"))
                 .with("key", entry.get("key_name"))
                 .with("client", entry.get("client"))
                 .with("address", join(entry, " via ", "forwarded_for", "address"))

@@ -93,6 +93,9 @@ final class Call {
         if (option.isList()) {
             return earlier + "," + later;
         }
+        if (option.value().equals(Option.PAIR)) {
+            return earlier + "\n" + later;
+        }
         throw Failure.wrongCall(option.name() + " is given twice with different values; give it once");
     }
 
@@ -156,7 +159,7 @@ final class Call {
     Api api() {
         Api known = api;
         if (known == null) {
-            known = new Api(Server.choose(caller, value("--profile")), command);
+            known = new Api(SignIn.server(this), command);
             api = known;
         }
         return known;

@@ -3,7 +3,7 @@ package io.spg99.client;
 /**
  * One difference between a file and a platform, and the request that removes it.
  *
- * @param name    the name of a tenant, or {@code TENANT/DB}
+ * @param name    the name of a tenant or a grant, or {@code TENANT/DB}
  * @param details for people
  */
 record Change(Kind kind, String name, String details, String path, Json body) {
@@ -13,7 +13,10 @@ record Change(Kind kind, String name, String details, String path, Json body) {
         CREATE_DATABASE("create", "POST", "can_create_db"),
         CHANGE_DATABASE("change", "PATCH", "can_scale"),
         DELETE_DATABASE("delete", "DELETE", "can_delete"),
-        DELETE_TENANT("delete", "DELETE", "can_delete");
+        DELETE_TENANT("delete", "DELETE", "can_delete"),
+        CREATE_GRANT("create", "PUT", "can_create_db"),
+        CHANGE_GRANT("change", "PUT", "can_create_db"),
+        DELETE_GRANT("delete", "DELETE", "can_delete");
 
         final String verb;
         final String method;
@@ -26,6 +29,11 @@ record Change(Kind kind, String name, String details, String path, Json body) {
         }
     }
 
+    boolean isOfGrant() {
+        return kind == Kind.CREATE_GRANT || kind == Kind.CHANGE_GRANT || kind == Kind.DELETE_GRANT;
+    }
+
+    /** Returns true if it deletes data. */
     boolean deletes() {
         return kind == Kind.DELETE_DATABASE || kind == Kind.DELETE_TENANT;
     }
@@ -36,13 +44,13 @@ record Change(Kind kind, String name, String details, String path, Json body) {
 
     /** How messages name it. */
     String title() {
-        return kind.verb + " " + name;
+        return kind.verb + (isOfGrant() ? " grant " : " ") + name;
     }
 
     Json row() {
         return Json.object()
                 .with("change", kind.verb)
-                .with("object", name.contains("/") ? "database" : "tenant")
+                .with("object", isOfGrant() ? "grant" : name.contains("/") ? "database" : "tenant")
                 .with("name", name)
                 .with("settings", details);
     }

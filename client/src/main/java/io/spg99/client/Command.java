@@ -27,6 +27,9 @@ record Command(
      */
     record Option(List<String> names, String value, String description) {
 
+        /** The value of an option that can be repeated, although its values may have commas. */
+        static final String PAIR = "NAME=VALUE";
+
         /** @param form {@code --yes}, {@code --size SIZE} or {@code -f, --file FILE} */
         static Option of(String form, String description) {
             int space = form.lastIndexOf(' ');

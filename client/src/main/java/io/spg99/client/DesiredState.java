@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -22,11 +23,13 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The tenants and databases that the file of {@code spg99 apply} declares. The parser accepts files as people type
+ * The tenants, databases and grants that the file of {@code spg99 apply} declares. The parser accepts files as people type
  * them: with tabs, a byte order mark, Windows line ends, and lists or maps. It rejects an invalid file, naming the
  * line, before anything is changed.
+ *
+ * @param grants empty if the file leaves the grants alone
  */
-record DesiredState(List<Tenant> tenants) {
+record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> grants) {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$-]{0,62}");
 
@@ -38,6 +41,9 @@ record DesiredState(List<Tenant> tenants) {
 
     private static final String FROM = "from";
 
+    private static final Map<String, String> EXAMPLES =
+            Map.of("tenant", "databases: [shop]", "database", "size: L2", "grant", "provider: company");
+
     /** @param databases a parent comes before its branches */
     record Tenant(String name, List<Database> databases) {}
 
@@ -48,7 +54,11 @@ record DesiredState(List<Tenant> tenants) {
     record Database(String name, Optional<String> parent, Map<String, Json> settings) {}
 
     /** A mapping or a name in the file, and where it is. */
-    private record Entry(String name, Node content, int line) {}
+    record Entry(String name, Node content, int line) {}
+
+    DesiredState(List<Tenant> tenants) {
+        this(tenants, Optional.empty());
+    }
 
     boolean resetsAny() {
         return tenants.stream()
@@ -73,16 +83,22 @@ record DesiredState(List<Tenant> tenants) {
         if (root == null) {
             throw Failure.failed("it is empty: it must name tenants");
         }
-        Map<String, Node> top = fields(root, List.of("tenants"));
-        Node tenants = top.get("tenants");
-        if (tenants == null) {
+        if (root instanceof ScalarNode) {
+            throw wrong(line(root), "expected the fields tenants, grants");
+        }
+        Map<String, Node> top = fields(root, List.of("tenants", "grants"));
+        if (top.isEmpty()) {
             throw wrong(line(root), "field 'tenants' is missing");
         }
-        List<Tenant> found = new ArrayList<>();
-        for (Entry tenant : entries(tenants, "tenant")) {
-            found.add(new Tenant(tenant.name(), databases(tenant)));
-        }
-        return new DesiredState(List.copyOf(found));
+        return new DesiredState(
+                Stream.ofNullable(top.get("tenants"))
+                        .flatMap(node -> entries(node, "tenant").stream())
+                        .map(tenant -> new Tenant(tenant.name(), databases(tenant)))
+                        .toList(),
+                Optional.ofNullable(top.get("grants"))
+                        .map(node -> entries(node, "grant").stream()
+                                .map(DesiredGrant::parse)
+                                .toList()));
     }
 
     /** YAML knows no tabs. No value here has one, so that they can only stand for space. */
@@ -216,7 +232,7 @@ record DesiredState(List<Tenant> tenants) {
             throw wrong(
                     line,
                     "%s '%s' must be followed by fields, such as '%s', or by nothing"
-                            .formatted(kind, name, kind.equals("tenant") ? "databases: [shop]" : "size: L2"));
+                            .formatted(kind, name, EXAMPLES.get(kind)));
         }
         if (content instanceof MappingNode fields) {
             for (NodeTuple field : fields.getValue()) {
@@ -285,7 +301,7 @@ record DesiredState(List<Tenant> tenants) {
     }
 
     /** Returns the fields of a mapping, which must be known and unique. A plain name or an empty node has none. */
-    private static Map<String, Node> fields(Node node, List<String> known) {
+    static Map<String, Node> fields(Node node, List<String> known) {
         Map<String, Node> fields = new LinkedHashMap<>();
         if (node instanceof MappingNode map) {
             for (NodeTuple pair : map.getValue()) {
@@ -299,28 +315,28 @@ record DesiredState(List<Tenant> tenants) {
                     throw wrong(line, "field '%s' is given twice".formatted(field));
                 }
             }
-        } else if (!(node instanceof ScalarNode) || known.size() == 1) {
+        } else if (!(node instanceof ScalarNode)) {
             throw wrong(line(node), "expected the fields " + String.join(", ", known));
         }
         return fields;
     }
 
-    private static boolean isNothing(Node node) {
+    static boolean isNothing(Node node) {
         return node.getTag().equals(Tag.NULL);
     }
 
-    private static String text(Node node) {
+    static String text(Node node) {
         if (node instanceof ScalarNode scalar) {
             return scalar.getValue();
         }
         throw wrong(line(node), "expected a single value");
     }
 
-    private static int line(Node node) {
+    static int line(Node node) {
         return node.getStartMark().getLine() + 1;
     }
 
-    private static Failure wrong(int line, String problem) {
+    static Failure wrong(int line, String problem) {
         return Failure.failed("line %d: %s".formatted(line, problem));
     }
 

@@ -37,7 +37,8 @@ final class EachLauncher implements AutoCloseable {
             List.of("JDBC_DATABASE_URL", "FLYWAY_URL", "LIQUIBASE_COMMAND_URL");
 
     /** The last two would override the host. */
-    private static final Set<String> NEVER_INHERITED = Set.of("SPG99_TOKEN", REHEARSAL_OF, "PGSERVICE", "PGHOSTADDR");
+    private static final Set<String> NEVER_INHERITED =
+            Set.of("SPG99_TOKEN", SignIn.GRANT, JobToken.FILE, JobToken.VALUE, REHEARSAL_OF, "PGSERVICE", "PGHOSTADDR");
 
     /** A log can quote customers' rows. */
     private static final FileAttribute<?> PRIVATE =

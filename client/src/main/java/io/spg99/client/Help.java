@@ -48,7 +48,7 @@ final class Help {
             new Section(
                     "Import, export and migrate", "db import, db cutover, db export, pg_dump, db upgrade, each, apply"),
             new Section("Watch", "top, queries, logs, clients, jobs, events, operations, audit, usage"),
-            new Section("Tenants, keys and logins", "tenant, key, logins, login, logout, profile"),
+            new Section("Tenants, keys and logins", "tenant, key, grant, people, logins, login, logout, profile"),
             new Section("Tools", "mcp, api, pgbench, completion"),
             new Section("Run a cluster", "node, join, token, config, doctor, postgres, nodes, groups, db move, rotate"),
             new Section("Back up and repair", "backup, recover, db verify, db repair, db damage, timelines"),

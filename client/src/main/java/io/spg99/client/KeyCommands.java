@@ -38,9 +38,14 @@ final class KeyCommands {
                                 "analyst --tenant acme --sql read --expires 30d",
                                 "deploy --tenant acme --can create_db,delete --expires 30d",
                                 "ci --branches-of acme/shop"),
-                Command.of("key revoke", "ID", "Revoke an API key immediately.", KeyCommands::revoke)
+                Command.of(
+                                "key revoke",
+                                "[ID]",
+                                "Revoke an API key, or all keys of a person, immediately.",
+                                KeyCommands::revoke)
+                        .option("--person PERSON", "Revoke all keys, Console sessions and SQL logins of this person.")
                         .option("-y, --yes", "Do not ask for confirmation.")
-                        .examples("\"$KEY_ID\""),
+                        .examples("\"$KEY_ID\"", "--person developer@example.com"),
                 Command.of(
                                 "key recover",
                                 "[NAME]",
@@ -97,7 +102,10 @@ final class KeyCommands {
         call.say("The secret is not shown again. To use it, set SPG99_TOKEN or run 'spg99 login'.");
     }
 
-    private static Json permissions(String words, boolean oneTenant) {
+    static Json permissions(String words, boolean oneTenant) {
+        if (words.equals("none")) {
+            return Json.list(List.of());
+        }
         String all = oneTenant ? PERMISSIONS.replace("create_tenant, ", "") : PERMISSIONS;
         return Json.list(Stream.of((words.equals("all") ? all : words).split("[, ]+"))
                 .map(word -> Json.of(word.startsWith("can_") ? word : "can_" + word))
@@ -105,6 +113,13 @@ final class KeyCommands {
     }
 
     private static void revoke(Call call) {
+        if (call.has("--person") == call.optionalArgument(0).isPresent()) {
+            throw Failure.wrongCall("name either the ID of a key, or a person with --person");
+        }
+        if (call.has("--person")) {
+            PeopleCommands.revoke(call, call.required("--person"));
+            return;
+        }
         String path = Api.path("v2", "keys", call.argument(0));
         Json key = call.api().get(path);
         call.confirm("Revoke the API key '%s' on %s?".formatted(key.text("name"), call.serverUrl()));

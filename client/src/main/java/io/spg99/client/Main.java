@@ -42,6 +42,8 @@ public final class Main {
                         MonitoringCommands.all().stream(),
                         Stream.of(JobsCommand.command()),
                         KeyCommands.all().stream(),
+                        GrantCommands.all().stream(),
+                        Stream.of(PeopleCommands.list()),
                         TokenCommands.all().stream(),
                         RotateCommands.all().stream(),
                         PointCommands.all().stream(),

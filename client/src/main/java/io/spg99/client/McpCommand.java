@@ -40,7 +40,7 @@ final class McpCommand {
     private static ApiCalls calls(Call call) {
         return (method, path, body) -> {
             try {
-                Api api = new Api(Server.choose(call.caller(), call.value("--profile")), call.command());
+                Api api = new Api(SignIn.server(call), call.command());
                 Api.Answer answer = api.send(method, path, body);
                 if (!answer.good()) {
                     throw api.failure(path, answer);

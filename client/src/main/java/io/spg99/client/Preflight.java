@@ -41,10 +41,27 @@ final class Preflight {
                     .about(change.title());
         }
         require(api, key, change, change.kind().permission);
+        if (change.isOfGrant()) {
+            checkGrant(api, key, change);
+            return;
+        }
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             if (change.body().has(setting.field())) {
                 checkSetting(api, key, change, setting);
             }
+        }
+    }
+
+    private static void checkGrant(Api api, Json key, Change change) {
+        if (!key.text("scope").equals("global")) {
+            throw api.forbidden("only a global API key can change grants").about(change.title());
+        }
+        KeyCommands.permissions("all", false)
+                .items()
+                .forEach(permission -> require(api, key, change, permission.text()));
+        if (change.kind() != Kind.DELETE_GRANT && LimitedKey.of(api).isPresent()) {
+            throw api.forbidden("this API key is limited, and a grant would outlive it: use a lasting key")
+                    .about(change.title());
         }
     }
 

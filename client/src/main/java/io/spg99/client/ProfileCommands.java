@@ -18,13 +18,21 @@ final class ProfileCommands {
                 Command.of(
                                 "login",
                                 "URL",
-                                "Save a server and its API key, from a prompt or standard input.",
+                                "Save a server with an API key that you enter, or that you get by signing in.",
                                 ProfileCommands::login)
+                        .option("--sso", "Sign in as a person: open a link, confirm, and paste the code.")
+                        .option("--grant NAME", "The grant to use. Without --sso, sign in with the token of a CI job.")
                         .option("--key-file FILE", "Read the key from a file.")
                         .option("--ca FILE", "The certificate of the platform's CA, to verify the server.")
                         .option("--name NAME", "The name under which to save the server (default: its host).")
-                        .examples("https://db1.example.com:8443 --ca ca.crt --name prod"),
-                Command.of("logout", "[NAME]", "Remove a saved server and its key.", ProfileCommands::remove)
+                        .examples(
+                                "https://db1.example.com:8443 --ca ca.crt --name prod",
+                                "https://db1.example.com:8443 --sso"),
+                Command.of(
+                                "logout",
+                                "[NAME]",
+                                "Remove a saved server and its key, and revoke the key of a sign-in.",
+                                ProfileCommands::remove)
                         .examples("prod"),
                 Command.of("profile list", "", "List the saved servers.", ProfileCommands::list)
                         .examples(""),
@@ -45,12 +53,42 @@ final class ProfileCommands {
                 .map(file ->
                         call.caller().directory().resolve(file).toAbsolutePath().normalize());
         // The CA that signed the API's certificate has also signed the Gateway's.
-        Server server = new Server(url, key(call, url), ca, ca, "the command line", keyOrigin(call));
-        // Check the key before it is saved.
-        new Api(server, call.command()).get("/v2/tenants?limit=1");
-        Profiles.of(call.caller()).save(name, server);
+        Server server = new Server(url, "", ca, ca, "the command line", keyOrigin(call));
+        Profiles profiles = Profiles.of(call.caller());
+        // An invalid name is refused before a person goes to the browser.
+        profiles.file(name);
+        Json saved = Json.object().with("name", name).with("url", url);
+        Optional<Json> signedIn = signIn(call, server);
+        if (signedIn.isPresent()) {
+            Json key = signedIn.get();
+            profiles.save(name, server.withKey(key.text("api_key"), url), Optional.of(key.text("person")));
+            saved.with("person", key.get("person"))
+                    .with("grant", key.get("name"))
+                    .with("expires_at", key.get("expires_at"));
+        } else {
+            Server withKey = server.withKey(key(call, url), keyOrigin(call));
+            // Check the key before it is saved.
+            new Api(withKey, call.command()).get("/v2/tenants?limit=1");
+            profiles.save(name, withKey, Optional.empty());
+        }
         call.say("Logged in. 'spg99 --profile %s …' uses %s.".formatted(name, url));
-        call.printOne(Json.object().with("name", name).with("url", url));
+        call.printOne(saved);
+    }
+
+    /** Returns empty if the user has an API key to enter. */
+    private static Optional<Json> signIn(Call call, Server server) throws IOException {
+        if (call.has("--key-file")) {
+            if (call.has("--sso") || call.has("--grant")) {
+                throw Failure.wrongCall("a sign-in needs no API key: leave out --key-file");
+            }
+            return Optional.empty();
+        }
+        if (call.has("--sso")) {
+            return Optional.of(SignIn.person(call, server));
+        }
+        return call.value("--grant")
+                .or(() -> call.caller().variable(SignIn.GRANT))
+                .map(grant -> SignIn.job(call, server, grant));
     }
 
     private static String keyOrigin(Call call) {
@@ -106,10 +144,27 @@ final class ProfileCommands {
     private static void remove(Call call) throws IOException {
         Profiles profiles = Profiles.of(call.caller());
         String name = call.optionalArgument(0).or(() -> call.value("--profile")).orElseGet(() -> onlyName(profiles));
-        Json gone = described(name, profiles.get(name));
+        Server server = profiles.get(name);
+        String outcome = server.hasKeyOfSignIn()
+                ? revoke(new Api(server, call.command()))
+                : "The key itself stays valid until you run 'spg99 key revoke'.";
         profiles.remove(name);
-        call.printOne(gone);
-        call.say("Removed. The key itself stays valid until you run 'spg99 key revoke'.");
+        call.printOne(described(name, server));
+        call.say("Removed. " + outcome);
+    }
+
+    /** The profile is removed also while its server is down, because the key expires by itself. */
+    private static String revoke(Api api) {
+        String path = "/v2/keys/current";
+        try {
+            Api.Answer answer = api.send("DELETE", path, "");
+            if (!answer.good() && !answer.isError("Unauthorized")) {
+                throw api.failure(path, answer);
+            }
+            return "The key and its SQL logins have ended.";
+        } catch (Failure e) {
+            return "The key could not be revoked, and stays valid until it expires: " + e.getMessage();
+        }
     }
 
     private static String onlyName(Profiles profiles) {

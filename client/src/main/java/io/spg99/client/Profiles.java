@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -19,6 +20,8 @@ import java.util.regex.Pattern;
  */
 record Profiles(Path directory) {
 
+    static final String PERSON = "person";
+
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}");
     private static final String ENDING = ".json";
 
@@ -26,7 +29,7 @@ record Profiles(Path directory) {
         return new Profiles(caller.settings().resolve("profiles"));
     }
 
-    private Path file(String name) {
+    Path file(String name) {
         if (!NAME.matcher(name).matches()) {
             throw Failure.wrongCall(
                     "'%s' cannot name a profile: use letters, digits, '_', '.' and '-'".formatted(name));
@@ -82,7 +85,8 @@ record Profiles(Path directory) {
                                 + String.join(", ", names));
     }
 
-    void save(String name, Server server) throws IOException {
+    /** @param person present if a sign-in has made the key */
+    void save(String name, Server server, Optional<String> person) throws IOException {
         Path file = file(name);
         Files.createDirectories(
                 directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -93,6 +97,7 @@ record Profiles(Path directory) {
                 "",
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         Json json = Json.object().with("api_url", server.url()).with("api_key", server.key());
+        person.ifPresent(who -> json.with(PERSON, who));
         server.apiCa().ifPresent(ca -> json.with("api_ca", ca.toString()));
         server.ca().ifPresent(ca -> json.with("gateway_ca", ca.toString()));
         Files.writeString(fresh, json.pretty() + "\n");

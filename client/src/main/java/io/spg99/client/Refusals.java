@@ -41,6 +41,7 @@ final class Refusals {
             "expires_at", List.of("--expires", "--valid"),
             "expires_in", List.of("--expires"),
             "permissions", List.of("--can"),
+            "claims", List.of("--claim"),
             "search", List.of("--grep"));
 
     /** How released servers begin the message of a 404. They do not send {@code details.missing}. */
@@ -120,6 +121,12 @@ final class Refusals {
         }
         if (missing.equals("api_key") && parts.size() > 3) {
             return "there is no API key with the ID '%s': 'spg99 key list' lists the IDs".formatted(parts.get(3));
+        }
+        if (missing.equals("grant") && parts.size() > 3) {
+            return "there is no grant '%s': 'spg99 grant list' lists the grants".formatted(parts.get(3));
+        }
+        if (missing.equals("person") && parts.size() > 3) {
+            return "'%s' has no key: 'spg99 people' lists who has one".formatted(parts.get(3));
         }
         if (missing.equals("query") && parts.size() > 7) {
             return "query '%s' is not running: 'spg99 queries %s/%s --running' lists the running ones"

@@ -46,7 +46,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
                 .or(() -> dev(caller.directory()))
                 .or(() -> node(caller))
                 .orElseGet(() -> onlyProfile(caller));
-        return caller.variable(TOKEN).map(server::withKey).orElse(server);
+        return caller.variable(TOKEN).map(token -> server.withKey(token, TOKEN)).orElse(server);
     }
 
     /** Returns the server that runs on this data directory. */
@@ -68,8 +68,20 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         }
     }
 
-    private Server withKey(String token) {
-        return new Server(url, key(token, TOKEN), ca, apiCa, origin, TOKEN);
+    /** Returns true if the key is that of a profile which a sign-in has saved. */
+    boolean hasKeyOfSignIn() {
+        try {
+            return keyOrigin.equals(origin)
+                    && origin.endsWith(".json")
+                    && Json.parse(Files.readString(Path.of(origin))).has(Profiles.PERSON);
+        } catch (IOException | Failure e) {
+            return false;
+        }
+    }
+
+    /** @param from where the key was read, for messages */
+    Server withKey(String token, String from) {
+        return new Server(url, key(token, from), ca, apiCa, origin, from);
     }
 
     /**

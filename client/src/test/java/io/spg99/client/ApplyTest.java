@@ -303,7 +303,7 @@ class ApplyTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
                     ''                                             | it is empty
-                    'tenant: []'                                   | line 1: unknown field 'tenant': valid fields are tenants
+                    'tenant: []'                                   | line 1: unknown field 'tenant': valid fields are tenants, grants
                     'tenants:\\n  a:\\n    dbs: []'                | line 3: unknown field 'dbs': valid fields are name, databases
                     'tenants:\\n  a:\\n    databases:\\n      b: {size: L9}'  | line 4: size must be one of L1 (0.5 CPU, 512 MiB), L2
                     'tenants:\\n  a:\\n    databases:\\n      b: {idle_timeout: soon}' | line 4: idle_timeout must be never, a duration

@@ -73,7 +73,7 @@ class HelpTest {
             tenants list            | unknown command 'tenants'; did you mean 'spg99 tenant'?
             dve                     | unknown command 'dve'; did you mean 'spg99 dev'?
             version                 | unknown command 'version'; did you mean 'spg99 --version'?
-            delete acme             | unknown command 'delete'; did you mean 'spg99 tenant delete' or 'spg99 db delete' or 'spg99 point delete' or 'spg99 timelines delete'?
+            delete acme             | unknown command 'delete'; did you mean 'spg99 tenant delete' or 'spg99 db delete' or 'spg99 grant delete' or 'spg99 point delete' or 'spg99 timelines delete'?
             frobnicate              | unknown command 'frobnicate'; 'spg99 --help' lists the commands
             db craete a/b           | unknown command 'db craete'; did you mean 'spg99 db create'?
             help tenant cred        | unknown command 'tenant cred'; did you mean 'spg99 tenant credentials'?

@@ -20,9 +20,10 @@ final class AuditFields {
 
     /** The fields and query parameters whose accepted values are never secret. */
     private static final Set<String> SHOWN = Set.copyOf(DatabaseSetting.fieldsAnd("""
-            allow_connections as at cascade check command database expires_at expires_in force from.at from.database gateway_host
-            group host if_exists initial_scale is_template new_name owner permissions plan postgres_build postgres_version
-            profile purge roles safekeeper_group schema scope status step table""".split("\\s+")));
+            allow_connections as at cascade check command database expires_at expires_in force from.at from.database
+            gateway_host grant group host if_exists initial_scale is_template key_lifetime new_name owner permissions
+            plan postgres_build postgres_version profile provider purge roles safekeeper_group schema scope status step
+            table""".split("\\s+")));
 
     /** An entry has places of its own for these. */
     private static final Set<String> ELSEWHERE = Set.of("name", "tenant");
@@ -56,6 +57,9 @@ final class AuditFields {
     }
 
     private static Field accepted(String name, JsonNode value) {
+        if (name.equals("claims") && value.isObject()) {
+            return new Field(name, Optional.of(clean(value.toString())));
+        }
         if (value.isObject() || !(value.isBoolean() || SHOWN.contains(name) || isSqlAccess(name, value))) {
             return new Field(name, Optional.empty());
         }

@@ -8,7 +8,6 @@ import io.spg99.lifecycle.catalog.Grant;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.SqlAccess;
-import io.spg99.lifecycle.catalog.SqlLogins;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.signin.Claims;
 import io.spg99.lifecycle.signin.ProviderSettings;
@@ -51,7 +50,9 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
         Map<String, String> claims = claims(body);
         Scope scope = body.word("scope", Scope::parse, KeyRoutes.SCOPES).orElse(KeyRoutes.defaultScope(body));
         Set<Permission> permissions = permissions(body, scope);
-        ApiKey.Limits limits = new ApiKey.Limits(sql(body), body.bool("lasting").orElse(false));
+        ApiKey.Limits limits = new ApiKey.Limits(
+                KeyRoutes.sqlAccess(body).orElse(SqlAccess.NONE),
+                body.bool("lasting").orElse(false));
         Duration lifetime = lifetime(body).orElse(provider.usualKeyLifetime());
         Optional<String> database = body.label("database");
         if (database.isPresent() != (scope == Scope.BRANCHES)) {
@@ -139,17 +140,6 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
                     "permissions", "a grant for branches has fixed permissions: leave out field \"permissions\"");
         }
         return OF_BRANCH_KEYS;
-    }
-
-    private static SqlAccess sql(JsonBody body) {
-        SqlAccess access = body.word("sql", SqlAccess::parse, List.of("none", "read", "owner", "role:NAME"))
-                .orElse(SqlAccess.NONE);
-        if (access instanceof SqlAccess.Role) {
-            SqlLogins.whyImpossible(access).ifPresent(reason -> {
-                throw ApiError.badField("sql", reason);
-            });
-        }
-        return access;
     }
 
     private static Optional<Duration> lifetime(JsonBody body) {

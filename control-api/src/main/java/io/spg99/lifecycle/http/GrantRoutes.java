@@ -32,7 +32,7 @@ record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> 
                 Route.get("/v2/grants", this::list).accountWide().query("limit", "offset"),
                 Route.get(ONE, this::get).accountWide(),
                 Route.put(ONE, this::put).forAdmins().body(GrantFields.NAMES),
-                Route.delete(ONE, this::delete).forAdmins());
+                Route.delete(ONE, this::delete).forAdmins().forLimitedKeys());
     }
 
     private CompletionStage<HttpResponse> listProviders(ApiRequest request) {

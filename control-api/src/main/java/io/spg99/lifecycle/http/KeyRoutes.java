@@ -99,17 +99,22 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
     }
 
     private static Optional<ApiKey.Limits> limits(JsonBody body) {
+        Optional<SqlAccess> sql = sqlAccess(body);
+        Optional<Boolean> lasting = body.bool(LASTING);
+        if (sql.isEmpty() && lasting.equals(Optional.of(false))) {
+            throw ApiError.field(LASTING, "can be false only for a limited key: add field \"sql\"");
+        }
+        return sql.map(access -> new ApiKey.Limits(access, lasting.orElse(false)));
+    }
+
+    static Optional<SqlAccess> sqlAccess(JsonBody body) {
         Optional<SqlAccess> sql = body.value(SQL, SqlAccess::parse, "must be none, read, owner, or role:NAME");
         sql.filter(SqlAccess.Role.class::isInstance)
                 .flatMap(SqlLogins::whyImpossible)
                 .ifPresent(reason -> {
                     throw ApiError.badField(SQL, reason);
                 });
-        Optional<Boolean> lasting = body.bool(LASTING);
-        if (sql.isEmpty() && lasting.equals(Optional.of(false))) {
-            throw ApiError.field(LASTING, "can be false only for a limited key: add field \"sql\"");
-        }
-        return sql.map(access -> new ApiKey.Limits(access, lasting.orElse(false)));
+        return sql;
     }
 
     private CompletionStage<Void> requireFormat(Optional<ApiKey.Limits> limits) {

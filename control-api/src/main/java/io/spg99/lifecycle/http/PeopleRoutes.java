@@ -14,7 +14,7 @@ record PeopleRoutes(People people) {
     List<Route> routes() {
         return List.of(
                 Route.get("/v2/people", this::list).accountWide().query("limit", "offset"),
-                Route.delete("/v2/people/{person}", this::revoke).forAdmins());
+                Route.delete("/v2/people/{person}", this::revoke).forAdmins().forLimitedKeys());
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {

@@ -1,0 +1,90 @@
+package io.spg99.client;
+
+import io.spg99.client.Change.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Finds how the grants of a platform differ from those in the file of {@code spg99 apply}. */
+final class GrantChanges {
+
+    private GrantChanges() {}
+
+    /** @param others the file's changes of tenants and databases */
+    static List<Change> of(Api api, List<DesiredGrant> wanted, boolean prune, List<Change> others) {
+        Map<String, Json> existing = ApplyCommand.byName(api.all(GrantCommands.PATH));
+        Map<String, Json> providers =
+                ApplyCommand.byName(api.get("/v2/providers").items("items"));
+        List<Change> changes = new ArrayList<>();
+        for (DesiredGrant grant : wanted) {
+            try {
+                requireScope(api, grant.terms(), others);
+                difference(
+                                grant.name(),
+                                withLifetime(grant.terms(), providers),
+                                Optional.ofNullable(existing.remove(grant.name())))
+                        .ifPresent(changes::add);
+            } catch (Failure e) {
+                throw e.about("grant " + grant.name());
+            }
+        }
+        if (prune) {
+            existing.keySet()
+                    .forEach(name -> changes.add(new Change(Kind.DELETE_GRANT, name, "", path(name), Json.NULL)));
+        }
+        return changes;
+    }
+
+    private static Json withLifetime(Json terms, Map<String, Json> providers) {
+        Json provider = providers.get(terms.text("provider"));
+        if (provider == null) {
+            throw Failure.failed("the server has no provider '%s'%s"
+                    .formatted(
+                            terms.text("provider"),
+                            providers.isEmpty() ? "" : ", but only " + String.join(", ", providers.keySet())));
+        }
+        Json body = Json.object();
+        terms.fields().forEach(body::with);
+        return terms.isNull("key_lifetime") ? body.with("key_lifetime", provider.get("key_lifetime")) : body;
+    }
+
+    /** The grant's tenant or database must exist when the file has been applied. */
+    private static void requireScope(Api api, Json terms, List<Change> others) {
+        if (terms.isNull("tenant")) {
+            return;
+        }
+        String tenant = terms.text("tenant");
+        String name = terms.isNull("database") ? tenant : tenant + "/" + terms.text("database");
+        if (others.stream()
+                .anyMatch(change -> change.deletes() && List.of(tenant, name).contains(change.name()))) {
+            throw Failure.failed("--prune would delete its %s: name that in the file".formatted(name));
+        }
+        if (others.stream().noneMatch(change -> change.name().equals(name))
+                && api.find(DatabaseName.pathOfEither(name)).isEmpty()) {
+            throw Failure.failed("'%s' is neither in the file nor on the server".formatted(name));
+        }
+    }
+
+    private static Optional<Change> difference(String name, Json wanted, Optional<Json> found) {
+        String details = GrantCommands.FIELDS.stream()
+                .filter(field -> found.isPresent()
+                        ? !found.get().get(field).equals(wanted.get(field))
+                        : !wanted.text(field).isEmpty())
+                .map(field -> field + " "
+                        + found.map(old -> text(old, field) + " -> ").orElse("") + text(wanted, field))
+                .collect(Collectors.joining(", "));
+        Kind kind = found.isPresent() ? Kind.CHANGE_GRANT : Kind.CREATE_GRANT;
+        return details.isEmpty() ? Optional.empty() : Optional.of(new Change(kind, name, details, path(name), wanted));
+    }
+
+    private static String text(Json grant, String field) {
+        String text = field.equals("claims") ? GrantCommands.claimsText(grant.get(field)) : grant.text(field);
+        return text.isEmpty() ? "none" : text;
+    }
+
+    private static String path(String name) {
+        return GrantCommands.PATH + Api.path(name);
+    }
+}

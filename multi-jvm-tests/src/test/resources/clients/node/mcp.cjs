@@ -134,6 +134,16 @@ async function weakKey() {
   await refused('try_migration', { database, sql: 'DROP TABLE item' }, /can_create_db/);
 }
 
+async function reader() {
+  await connect('--allow-writes');
+  assert.deepEqual(await items(database), [['1', 'чай']]);
+  assert.ok((await call('describe_schema', { database })).objects.some(({ name }) => name === 'item'));
+  for (const sql of ['DELETE FROM item', 'SELECT wipe()', 'COMMIT; BEGIN READ WRITE; DELETE FROM item; COMMIT']) {
+    await refused('write_sql', { database, sql }, /25006/);
+  }
+  await refused('try_migration', { database, sql: 'DROP TABLE item' }, /can_create_db/);
+}
+
 async function shadows() {
   await connect();
   assert.ok((await call('describe_schema', { database })).objects.some(({ name }) => name === 'pet'));
@@ -142,4 +152,4 @@ async function shadows() {
   await refused('run_sql', { database, sql: 'SELECT 1 = 1' }, /the planted int4eq/);
 }
 
-({ readOnly, migration, branchesOnly, weakKey, shadows })[scenario]().finally(() => client.close());
+({ readOnly, migration, branchesOnly, weakKey, reader, shadows })[scenario]().finally(() => client.close());

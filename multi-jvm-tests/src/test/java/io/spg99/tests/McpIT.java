@@ -62,6 +62,17 @@ class McpIT {
     }
 
     @Test
+    void givenAReadersKey_whenWritesAreAllowed_thenTheAgentOnlyReads() throws Exception {
+        JsonNode key = dev.api().post("/v2/keys", "{\"name\": \"mcp\", \"sql\": \"read\"}").body();
+        assertTrue(key.has("secret"), key::toString);
+        try {
+            assertEquals(UNCHANGED, rowsAfter("reader", key.path("secret").asText()));
+        } finally {
+            dev.api().delete("/v2/keys/" + key.path("id").asText());
+        }
+    }
+
+    @Test
     void givenAnOwnersShadows_whenTheSchemaIsDescribed_thenNoneIsUsed() throws Exception {
         try (OwnTenant tenant = OwnTenant.create(dev)) {
             tenant.execute("app", Shadows.sql());

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import java.util.stream.Stream;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -16,16 +17,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Sign-ins leave nothing in the catalog. */
-class ExpiredKeysTest {
+/** The rows of limited keys. */
+class StoredKeysTest {
 
     @Test
     void theSweepDeletesOnlyExpiredKeysOfSignIns_andNoHashOfALimitedKeyIsKept() throws SQLException {
         String url = TestPostgres.freshDatabase();
-        SecureRandom random = new SecureRandom();
-        CatalogSettings settings =
-                new CatalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
-        try (Catalog catalog = Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], random), random, Clock.systemUTC());
+        try (Catalog catalog = open(url);
                 Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             add(connection, "expired", Duration.ofHours(-2), true);
             add(connection, "just expired", Duration.ofMinutes(-1), true);
@@ -41,6 +39,35 @@ class ExpiredKeysTest {
             catalog.apiKeys().revoke("created").toCompletableFuture().join();
             assertEquals(0, Queries.one(connection, "SELECT count(*) FROM catalog.revoked_key", Queries.NUMBER));
         }
+    }
+
+    /** These rows are golden: format 15 wrote the first two, and the third has a word of a later release. */
+    @Test
+    void theRowsOfFormat15AreRead_andAnUnknownAccessAllowsNoSql() throws SQLException {
+        String url = TestPostgres.freshDatabase();
+        try (Catalog catalog = open(url);
+                Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+            Queries.update(connection, """
+                    INSERT INTO catalog.api_key (id, account_id, name, hash, scope, permissions, created_at,
+                                                 sql_access, lasting, grant_id, issuer, subject, person, run)
+                    SELECT column1, ?, 'dev', column1::bytea, 'account', '{can_create_db}', now(),
+                           column2, column3, column4, 'https://id.example.com', '7', 'ci', '4711'
+                    FROM (VALUES ('a', 'role:app', false, 'g'), ('b', 'owner', true, NULL), ('c', 'later', true, NULL)) v
+                    """, Account.ONLY);
+            List<ApiKey> keys = Stream.of("a", "b", "c")
+                    .map(id -> catalog.apiKeys().get(id).toCompletableFuture().join().orElseThrow())
+                    .toList();
+
+            assertEquals(List.of(new SqlAccess.Role("app"), SqlAccess.OWNER, SqlAccess.NONE), keys.stream().map(ApiKey::sql).toList());
+            assertEquals(List.of(false, true, false), keys.stream().map(ApiKey::seesPasswords).toList());
+            assertEquals(Optional.of(new ApiKey.SignIn("g", "https://id.example.com", "7", "ci", Optional.of("4711"))), keys.getFirst().signIn());
+        }
+    }
+
+    private static Catalog open(String url) throws SQLException {
+        SecureRandom random = new SecureRandom();
+        CatalogSettings settings = new CatalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
+        return Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], random), random, Clock.systemUTC());
     }
 
     private static void add(Connection connection, String id, Duration left, boolean signedIn) throws SQLException {

@@ -64,27 +64,48 @@ record Dsn(
     }
 
     static Dsn of(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        // A branch has a password of its own, and a limited key gets a login for one database. Only a database that
-        // does not exist yet, or a server without branches, leaves the tenant's password.
-        boolean own = describe(call, name).filter(found -> found.has("parent")).isPresent();
-        return own ? ofOwn(call, name, gateways) : ofTenant(call, name, gateways);
+        return parse(call, name, credentials(call, name), gateways);
     }
 
     /** Takes one request less than {@link #of}, for a database that is known to exist. */
     static Dsn ofOwn(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        Json credentials = call.api().get(name.path() + "/credentials");
-        return parse(call, name, credentials.text("dsn"), credentials, gateways);
+        return parse(call, name, ownCredentials(call, name), gateways);
     }
 
     /** Has the tenant's password, also for a branch. */
     static Dsn ofTenant(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        Json credentials = call.api().get(Api.path("v2", "tenants", name.tenant(), "credentials"));
-        String uri = credentials.text("dsn_template").replace("{database}", name.database());
-        return parse(call, name, uri, credentials, gateways);
+        return parse(call, name, tenantCredentials(call, name), gateways);
     }
 
-    private static Dsn parse(
-            Call call, DatabaseName name, String uri, Json credentials, Optional<GatewayList> gateways) {
+    /** The usual login of a limited key could end during an import or an export, although the key lasts longer. */
+    static Dsn forTransfer(Call call, DatabaseName name) {
+        Json usual = credentials(call, name);
+        Json credentials = usual.has("login")
+                ? call.api().post(name.path() + "/logins", Json.object().with("expires_in", "7d"))
+                : usual;
+        return parse(call, name, credentials, Optional.empty());
+    }
+
+    /**
+     * A branch has a password of its own, and a limited key gets a login for one database. Only a database that does
+     * not exist yet, or a server without branches, leaves the tenant's password.
+     */
+    private static Json credentials(Call call, DatabaseName name) {
+        boolean own = describe(call, name).filter(found -> found.has("parent")).isPresent();
+        return own ? ownCredentials(call, name) : tenantCredentials(call, name);
+    }
+
+    private static Json ownCredentials(Call call, DatabaseName name) {
+        return call.api().get(name.path() + "/credentials");
+    }
+
+    private static Json tenantCredentials(Call call, DatabaseName name) {
+        Json credentials = call.api().get(Api.path("v2", "tenants", name.tenant(), "credentials"));
+        return credentials.with("dsn", credentials.text("dsn_template").replace("{database}", name.database()));
+    }
+
+    private static Dsn parse(Call call, DatabaseName name, Json credentials, Optional<GatewayList> gateways) {
+        String uri = credentials.text("dsn");
         URI parts = URI.create(uri);
         String[] login = String.valueOf(parts.getUserInfo()).split(":", 2);
         if (parts.getHost() == null || login.length != 2) {
@@ -124,12 +145,12 @@ record Dsn(
                     + " and put the Gateways behind one name");
         }
         DatabaseName name = call.database();
-        Optional<Json> login = LoginsCommand.createIfAsked(call);
-        Optional<GatewayList> gateways = allGateways
-                ? Optional.of(GatewayList.of(login.orElseGet(() -> call.api().get(name.path() + "/credentials"))))
-                : Optional.empty();
-        Dsn dsn = login.map(made -> parse(call, name, made.text("dsn"), made, gateways))
-                .orElseGet(() -> of(call, name, gateways));
+        Optional<Json> asked = LoginsCommand.createIfAsked(call);
+        Json credentials = asked.orElseGet(() -> allGateways ? ownCredentials(call, name) : credentials(call, name));
+        Optional<Json> login =
+                asked.or(() -> Optional.of(credentials.get("login")).filter(Json::isObject));
+        Optional<GatewayList> gateways = allGateways ? Optional.of(GatewayList.of(credentials)) : Optional.empty();
+        Dsn dsn = parse(call, name, credentials, gateways);
         if (allGateways && !dsn.serverName.isEmpty()) {
             call.say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"
                     + " of these hosts.");

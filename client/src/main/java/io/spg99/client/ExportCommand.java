@@ -7,7 +7,6 @@ import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.export.Export;
 import io.spg99.client.transfer.export.NewFile;
 import java.io.IOException;
-import java.util.Optional;
 
 /** {@code spg99 db export}. {@link DatabaseCommands} declares it, so other commands do not load this class. */
 final class ExportCommand {
@@ -36,7 +35,7 @@ final class ExportCommand {
             Moment resolved = moment.resolved(
                     branch.create(moment, TemporaryBranch.RENEWAL).get("branched_at"));
             // The moment can be on another version than the database is now.
-            Endpoint server = Dsn.of(call, branch.name(), Optional.empty()).endpoint();
+            Endpoint server = Dsn.forTransfer(call, branch.name()).endpoint();
             Export.Result result = Export.run(
                     ClientPrograms.forServer(call.environment(), server), server, name.database(), file, progress);
             long bytes = file.commit();

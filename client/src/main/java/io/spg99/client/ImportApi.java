@@ -27,6 +27,9 @@ final class ImportApi implements Platform {
     private final Call call;
     private final DatabaseName name;
 
+    /** Whether this command copies the data, which can take long. */
+    private boolean created;
+
     ImportApi(Call call) {
         this.call = call;
         this.name = call.database();
@@ -110,6 +113,7 @@ final class ImportApi implements Platform {
             return create(source, Optional.empty(), sourceVersion);
         }
         if (answer.good()) {
+            created = true;
             return Json.parse(answer.text()).text("id");
         }
         throw Refusals.isUnknownField(answer, FIELD)
@@ -145,7 +149,7 @@ final class ImportApi implements Platform {
 
     @Override
     public Endpoint endpoint() {
-        return Dsn.of(call).endpoint();
+        return (created ? Dsn.forTransfer(call, name) : Dsn.of(call)).endpoint();
     }
 
     @Override

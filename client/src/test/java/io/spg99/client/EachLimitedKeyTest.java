@@ -25,7 +25,11 @@ class EachLimitedKeyTest extends EachFixture {
     void noRunBeginsShortlyBeforeTheKeyExpires_andANewKeyContinues() throws IOException {
         String options = "shop/* --parallel 1 --state v.jsonl";
         keyExpiresIn(Duration.ofSeconds(5));
-        expect(4, shop.each(options, "true"), "not begun, because the API key expires at", "the same command continues");
+        expect(
+                4,
+                shop.each(options, "true"),
+                "not begun, because the API key expires at",
+                "the same command continues");
         assertEquals("", shop.runs());
 
         keyExpiresIn(Duration.ofHours(1));

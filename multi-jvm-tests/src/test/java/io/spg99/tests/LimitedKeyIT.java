@@ -128,11 +128,15 @@ class LimitedKeyIT {
         Map<String, String> answers = walk(key, stored);
 
         Set<Login> logins = new HashSet<>();
-        answers.values().forEach(answer -> DSN.matcher(answer)
-                .results()
-                .forEach(dsn -> logins.add(new Login(dsn.group(1), dsn.group(2), dsn.group(3)))));
-        assertEquals(Set.of("posted", "put", "pr"), Set.copyOf(logins.stream().map(Login::database).toList()));
-        logins.add(loginIn(JSON.readTree(send(key, "GET", shop.path("app") + "/credentials", "").body())));
+        answers.values()
+                .forEach(answer -> DSN.matcher(answer)
+                        .results()
+                        .forEach(dsn -> logins.add(new Login(dsn.group(1), dsn.group(2), dsn.group(3)))));
+        assertEquals(
+                Set.of("posted", "put", "pr"),
+                Set.copyOf(logins.stream().map(Login::database).toList()));
+        logins.add(loginIn(JSON.readTree(
+                send(key, "GET", shop.path("app") + "/credentials", "").body())));
         List<Connection> sessions = new ArrayList<>();
         for (Login login : logins) {
             awaitCreated(login.database());
@@ -142,11 +146,19 @@ class LimitedKeyIT {
 
         letAnHourPassFor(keyIds.getLast());
 
-        answers.put("followEvents", events.get(Limits.HANG.toSeconds(), TimeUnit.SECONDS).body());
+        answers.put(
+                "followEvents",
+                events.get(Limits.HANG.toSeconds(), TimeUnit.SECONDS).body());
         assertEquals(401, send(key, "GET", "/v2/tenants", "").statusCode());
         assertEquals(401, send("", "GET", "/v2/tenants", "", "Cookie", cookie).statusCode());
-        String link = JSON.readTree(answers.get("createLoginLink")).path("path").asText().replace("/#login=", "");
-        assertEquals(401, send("", "POST", "/console/session", "{'link':'" + link + "'}", "Origin", dev.get("api_url")).statusCode());
+        String link = JSON.readTree(answers.get("createLoginLink"))
+                .path("path")
+                .asText()
+                .replace("/#login=", "");
+        assertEquals(
+                401,
+                send("", "POST", "/console/session", "{'link':'" + link + "'}", "Origin", dev.get("api_url"))
+                        .statusCode());
         for (Connection session : sessions) {
             await().atMost(Limits.HANG).until(() -> !session.isValid(0));
         }
@@ -203,12 +215,15 @@ class LimitedKeyIT {
             case "stopDatabase", "restartDatabase" -> "posted";
             default -> "pr";
         };
-        return pattern.replace("{tenant}", tenant).replace("{database}", database).replaceAll("\\{\\w+}", "99");
+        return pattern.replace("{tenant}", tenant)
+                .replace("{database}", database)
+                .replaceAll("\\{\\w+}", "99");
     }
 
     private void addStoredPasswords(Set<String> stored) {
         String tenant = "/v2/tenants/" + shop.name();
-        for (String owner : List.of(tenant, tenant + "_posted", tenant + "_put", shop.path("pr"), shop.path("posted"), shop.path("put"))) {
+        for (String owner : List.of(
+                tenant, tenant + "_posted", tenant + "_put", shop.path("pr"), shop.path("posted"), shop.path("put"))) {
             stored.addAll(admin.get(owner + "/credentials").body().findValuesAsText("pg_password"));
         }
     }
@@ -239,16 +254,25 @@ class LimitedKeyIT {
                     "{'query':'%s','read_only':false}",
                     "{'queries':[{'query':'SET TRANSACTION READ WRITE'},{'query':'%s'}]}",
                     "{'script':'COMMIT; SET default_transaction_read_only = off; %s'}")) {
-                String answer = send(key, "POST", app + "/sql?enforce_read_only=false", body.formatted(sql)).body();
+                String answer = send(key, "POST", app + "/sql?enforce_read_only=false", body.formatted(sql))
+                        .body();
                 assertTrue(answer.matches("(?s).*\"2500[16]\".*"), answer);
             }
-            String export = send(key, "POST", app + "/export", "{'query':'" + sql + "'}").body();
+            String export = send(key, "POST", app + "/export", "{'query':'" + sql + "'}")
+                    .body();
             assertTrue(export.contains("\"code\""), export);
         }
-        assertEquals(403, send(key, "POST", app + "/import?table=item", "id\n2\n").statusCode());
-        assertEquals(403, send(key, "POST", app + "/table-restores", "{'table':'item','at':'now'}").statusCode());
+        assertEquals(
+                403, send(key, "POST", app + "/import?table=item", "id\n2\n").statusCode());
+        assertEquals(
+                403,
+                send(key, "POST", app + "/table-restores", "{'table':'item','at':'now'}")
+                        .statusCode());
         assertEquals(403, send(key, "POST", app + "/logins", "{'sql':'owner'}").statusCode());
-        assertEquals(404, send(key, "POST", shop.path("postgres") + "/sql", "{'query':'SELECT 1'}").statusCode());
+        assertEquals(
+                404,
+                send(key, "POST", shop.path("postgres") + "/sql", "{'query':'SELECT 1'}")
+                        .statusCode());
 
         assertEquals("(1)", shop.query("app", ROWS));
         assertEquals("0", shop.query("app", "SELECT count(*) FROM pg_roles WHERE rolname = 'kept'"));
@@ -262,12 +286,25 @@ class LimitedKeyIT {
         Map<String, String> reader = Map.of("SPG99_TOKEN", key);
         String app = shop.name() + "/app";
 
-        assertEquals("id\n1\n", send(key, "POST", shop.path("app") + "/export", "{'query':'TABLE item'}").body().replace("\r", ""));
-        assertEquals(200, send(key, "POST", shop.path("app.read") + "/sql", "{'query':'TABLE item'}").statusCode());
-        assertEquals(200, send(key, "GET", shop.path("app") + "/diff?against=app", "").statusCode());
-        assertTrue(cli.run(reader, "each", app, "--sql", "TABLE item", "-o", "csv").good().out().contains(app + ",1"));
+        assertEquals(
+                "id\n1\n",
+                send(key, "POST", shop.path("app") + "/export", "{'query':'TABLE item'}")
+                        .body()
+                        .replace("\r", ""));
+        assertEquals(
+                200,
+                send(key, "POST", shop.path("app.read") + "/sql", "{'query':'TABLE item'}")
+                        .statusCode());
+        assertEquals(
+                200,
+                send(key, "GET", shop.path("app") + "/diff?against=app", "").statusCode());
+        assertTrue(cli.run(reader, "each", app, "--sql", "TABLE item", "-o", "csv")
+                .good()
+                .out()
+                .contains(app + ",1"));
         assertTrue(cli.run(reader, "pg_dump", app).good().out().contains("COPY public.item"));
-        JsonNode dsn = JSON.readTree(cli.run(reader, "dsn", app, "-o", "json").good().out());
+        JsonNode dsn =
+                JSON.readTree(cli.run(reader, "dsn", app, "-o", "json").good().out());
         assertFalse(dsn.toString().contains(shop.password()));
         assertEquals("read", dsn.path("sql").asText());
 
@@ -279,7 +316,8 @@ class LimitedKeyIT {
             Cli.Outcome write = cli.run(reader, command.toArray(String[]::new));
             assertTrue(write.exitCode() != 0 && write.toString().contains("read-"), write::toString);
         }
-        Cli.Outcome export = cli.run(reader, "db", "export", app, files.resolve("app.dump").toString());
+        Cli.Outcome export =
+                cli.run(reader, "db", "export", app, files.resolve("app.dump").toString());
         assertTrue(export.exitCode() == 4 && export.err().contains("needs the SQL access owner"), export::toString);
         assertEquals("(1)", shop.query("app", ROWS));
         cli.run(reader, "key", "revoke", "current", "--yes").good();
@@ -292,9 +330,11 @@ class LimitedKeyIT {
         String key = newKey("'tenant':'" + shop.name() + "','sql':'role:clerk'");
         String app = shop.path("app");
 
-        assertEquals(200, send(key, "POST", app + "/import?table=note", "id\n2\n").statusCode());
+        assertEquals(
+                200, send(key, "POST", app + "/import?table=note", "id\n2\n").statusCode());
         for (String script : List.of("TABLE item", "RESET ROLE; TABLE item", "SET ROLE " + shop.user())) {
-            String answer = send(key, "POST", app + "/sql", "{'script':'" + script + "'}").body();
+            String answer = send(key, "POST", app + "/sql", "{'script':'" + script + "'}")
+                    .body();
             assertTrue(answer.contains("42501"), answer);
         }
         assertEquals("2", shop.query("app", "TABLE note"));
@@ -303,16 +343,27 @@ class LimitedKeyIT {
     @Test
     void theLoginOfALimitedBranchKeyOpensOnlyItsBranch_andNotOneThatLacksTheRequiredScript() throws Exception {
         String key = newKey("'tenant':'" + shop.name() + "','database':'app','sql':'owner'");
-        JsonNode made = JSON.readTree(cli.run(Map.of("SPG99_TOKEN", key), "db", "branch", shop.name() + "/app", "pr", "-o", "json").good().out());
+        JsonNode made = JSON.readTree(
+                cli.run(Map.of("SPG99_TOKEN", key), "db", "branch", shop.name() + "/app", "pr", "-o", "json")
+                        .good()
+                        .out());
         Login login = loginIn(made);
 
-        assertFalse(made.toString().contains(admin.get(shop.path("pr") + "/credentials").body().path("pg_password").asText()));
+        assertFalse(made.toString()
+                .contains(admin.get(shop.path("pr") + "/credentials")
+                        .body()
+                        .path("pg_password")
+                        .asText()));
         try (Connection session = connect(login)) {
             assertEquals("(1)", FirstColumn.text(session, ROWS));
         }
         assertRefused(new Login(login.user(), login.password(), "app"));
-        assertEquals(403, send(key, "GET", shop.path("app") + "/credentials", "").statusCode());
-        assertEquals(200, admin.call("PUT", shop.path("app") + "/required-script", "{\"sql\":\"DELETE FROM item\"}").status());
+        assertEquals(
+                403, send(key, "GET", shop.path("app") + "/credentials", "").statusCode());
+        assertEquals(
+                200,
+                admin.call("PUT", shop.path("app") + "/required-script", "{\"sql\":\"DELETE FROM item\"}")
+                        .status());
         assertRefused(login);
     }
 
@@ -322,7 +373,8 @@ class LimitedKeyIT {
         String app = shop.name() + "/app";
         String dump = files.resolve("app.dump").toString();
 
-        cli.run(owner, "each", app, "--yes", "--rehearse", "--", "psql", "-c", "INSERT INTO item VALUES (2)").good();
+        cli.run(owner, "each", app, "--yes", "--rehearse", "--", "psql", "-c", "INSERT INTO item VALUES (2)")
+                .good();
         cli.run(owner, "db", "export", app, dump).good();
         cli.run(owner, "db", "import", shop.name() + "/copy", "--from", dump).good();
 
@@ -330,14 +382,16 @@ class LimitedKeyIT {
     }
 
     @Test
-    void theKeysExpiryEndsItsImportAndItsRunningStatement_andAnotherKeyRepeatsTheImport(@TempDir Path files) throws Exception {
+    void theKeysExpiryEndsItsImportAndItsRunningStatement_andAnotherKeyRepeatsTheImport(@TempDir Path files)
+            throws Exception {
         Path script = files.resolve("dump.sql");
         Files.writeString(script, "CREATE TABLE item AS SELECT 1 AS id FROM pg_sleep(600);\n");
         String key = newKey(ALL + ",'sql':'owner','expires_at':'20s'");
         String[] command = {"db", "import", shop.name() + "/copy", "--from", script.toString()};
 
         Cli.Running running = cli.start(Map.of("SPG99_TOKEN", key), command);
-        HttpResponse<String> statement = send(key, "POST", shop.path("app") + "/sql", "{'query':'DELETE FROM item WHERE pg_sleep(600) IS NOT NULL'}");
+        HttpResponse<String> statement = send(
+                key, "POST", shop.path("app") + "/sql", "{'query':'DELETE FROM item WHERE pg_sleep(600) IS NOT NULL'}");
         Cli.Outcome ended = running.await();
 
         assertTrue(statement.body().contains("expired"), statement::body);
@@ -356,7 +410,11 @@ class LimitedKeyIT {
     }
 
     private void awaitCreated(String database) {
-        admin.awaitDatabase(shop.name(), database, Limits.HANG, now -> !now.path("state").asText().equals("creating"));
+        admin.awaitDatabase(
+                shop.name(),
+                database,
+                Limits.HANG,
+                now -> !now.path("state").asText().equals("creating"));
     }
 
     private static Login loginIn(JsonNode answer) {
@@ -372,7 +430,8 @@ class LimitedKeyIT {
     }
 
     private void assertRefused(Login login) {
-        SQLException refused = assertThrows(SQLException.class, () -> connect(login).close(), login::database);
+        SQLException refused =
+                assertThrows(SQLException.class, () -> connect(login).close(), login::database);
         assertTrue(refused.getSQLState().startsWith("28"), refused::toString);
     }
 
@@ -380,7 +439,9 @@ class LimitedKeyIT {
     private HttpRequest.Builder request(String key, String method, String path, String body) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(dev.get("api_url") + path))
                 .timeout(Limits.HANG)
-                .method(method, HttpRequest.BodyPublishers.ofString(method.equals("GET") ? "" : body.replace('\'', '"')));
+                .method(
+                        method,
+                        HttpRequest.BodyPublishers.ofString(method.equals("GET") ? "" : body.replace('\'', '"')));
         return key.isEmpty() ? request : request.header("Authorization", "Bearer " + key);
     }
 
@@ -388,6 +449,7 @@ class LimitedKeyIT {
             throws IOException, InterruptedException {
         HttpRequest.Builder request = request(key, method, path, body);
         return http.send(
-                (headers.length == 0 ? request : request.headers(headers)).build(), HttpResponse.BodyHandlers.ofString());
+                (headers.length == 0 ? request : request.headers(headers)).build(),
+                HttpResponse.BodyHandlers.ofString());
     }
 }

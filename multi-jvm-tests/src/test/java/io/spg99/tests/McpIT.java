@@ -63,7 +63,9 @@ class McpIT {
 
     @Test
     void givenAReadersKey_whenWritesAreAllowed_thenTheAgentOnlyReads() throws Exception {
-        JsonNode key = dev.api().post("/v2/keys", "{\"name\": \"mcp\", \"sql\": \"read\"}").body();
+        JsonNode key = dev.api()
+                .post("/v2/keys", "{\"name\": \"mcp\", \"sql\": \"read\"}")
+                .body();
         assertTrue(key.has("secret"), key::toString);
         try {
             assertEquals(UNCHANGED, rowsAfter("reader", key.path("secret").asText()));

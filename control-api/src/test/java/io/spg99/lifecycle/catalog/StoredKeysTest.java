@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.catalog;
 
-import java.util.stream.Stream;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -15,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The rows of limited keys. */
@@ -55,18 +55,29 @@ class StoredKeysTest {
                     FROM (VALUES ('a', 'role:app', false, 'g'), ('b', 'owner', true, NULL), ('c', 'later', true, NULL)) v
                     """, Account.ONLY);
             List<ApiKey> keys = Stream.of("a", "b", "c")
-                    .map(id -> catalog.apiKeys().get(id).toCompletableFuture().join().orElseThrow())
+                    .map(id -> catalog.apiKeys()
+                            .get(id)
+                            .toCompletableFuture()
+                            .join()
+                            .orElseThrow())
                     .toList();
 
-            assertEquals(List.of(new SqlAccess.Role("app"), SqlAccess.OWNER, SqlAccess.NONE), keys.stream().map(ApiKey::sql).toList());
-            assertEquals(List.of(false, true, false), keys.stream().map(ApiKey::seesPasswords).toList());
-            assertEquals(Optional.of(new ApiKey.SignIn("g", "https://id.example.com", "7", "ci", Optional.of("4711"))), keys.getFirst().signIn());
+            assertEquals(
+                    List.of(new SqlAccess.Role("app"), SqlAccess.OWNER, SqlAccess.NONE),
+                    keys.stream().map(ApiKey::sql).toList());
+            assertEquals(
+                    List.of(false, true, false),
+                    keys.stream().map(ApiKey::seesPasswords).toList());
+            assertEquals(
+                    Optional.of(new ApiKey.SignIn("g", "https://id.example.com", "7", "ci", Optional.of("4711"))),
+                    keys.getFirst().signIn());
         }
     }
 
     private static Catalog open(String url) throws SQLException {
         SecureRandom random = new SecureRandom();
-        CatalogSettings settings = new CatalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
+        CatalogSettings settings =
+                new CatalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
         return Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], random), random, Clock.systemUTC());
     }
 

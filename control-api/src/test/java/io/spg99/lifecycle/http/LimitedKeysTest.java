@@ -55,11 +55,17 @@ class LimitedKeysTest {
     }
 
     private static TestApi key(String fields) {
-        return API.with(expect(201, API, "POST", "/v2/keys", "{'name':'limited'," + fields + "}").text("secret"));
+        return API.with(expect(201, API, "POST", "/v2/keys", "{'name':'limited'," + fields + "}")
+                .text("secret"));
     }
 
     private static ApiKey stored(String fields) {
-        return SERVICES.catalog().apiKeys().find(key(fields).key()).toCompletableFuture().join().orElseThrow();
+        return SERVICES.catalog()
+                .apiKeys()
+                .find(key(fields).key())
+                .toCompletableFuture()
+                .join()
+                .orElseThrow();
     }
 
     /** Returns the routes that admit the first key and refuse the second. */
@@ -117,7 +123,8 @@ class LimitedKeysTest {
 
     @Test
     void aNewRouteForWhoeverReadsPasswords_refusesALimitedKeyUnlessItIsMarked() {
-        Route route = Route.post("/new", request -> completedStage(HttpResponse.create())).forAdmins();
+        Route route = Route.post("/new", request -> completedStage(HttpResponse.create()))
+                .forAdmins();
         ApiKey limited = stored(ALL + ",'sql':'owner'");
 
         assertThrows(ApiError.class, () -> KeyRights.check(route, limited));
@@ -126,12 +133,15 @@ class LimitedKeysTest {
 
     @Test
     void onlyALastingKeyWithTheOwnersSqlSeesAStoredPassword() {
-        for (String fields : List.of("'sql':'owner'", "'sql':'read','lasting':true", "'sql':'role:app','lasting':true")) {
+        for (String fields :
+                List.of("'sql':'owner'", "'sql':'read','lasting':true", "'sql':'role:app','lasting':true")) {
             TestApi key = key(ALL + "," + fields);
             expect(403, key, "GET", TENANT + "/credentials", "");
             TestApi.Answer login = expect(200, key, "GET", APP + "/credentials", "");
             assertFalse(login.body().contains(password), fields);
-            assertEquals(key.get("/v2/keys/current").text("sql"), login.json().at("/login/sql").asText());
+            assertEquals(
+                    key.get("/v2/keys/current").text("sql"),
+                    login.json().at("/login/sql").asText());
         }
         TestApi lasting = key("'sql':'owner','lasting':true");
         assertEquals(password, lasting.get(TENANT + "/credentials").text("pg_password"));
@@ -153,13 +163,18 @@ class LimitedKeysTest {
         for (String sql : List.of("none", "read", "role:app")) {
             TestApi key = key(ALL + ",'sql':'" + sql + "'");
             Map.of(
-                            "PUT " + TENANT + "/dbs/copy", from,
-                            "POST " + APP + "/restore", from,
-                            "PUT " + APP + "/required-script", "{'sql':'SELECT 1'}",
-                            "POST " + TENANT + "/dbs", "{'name':'copy','import':{'source':'a file'}}")
+                            "PUT " + TENANT + "/dbs/copy",
+                            from,
+                            "POST " + APP + "/restore",
+                            from,
+                            "PUT " + APP + "/required-script",
+                            "{'sql':'SELECT 1'}",
+                            "POST " + TENANT + "/dbs",
+                            "{'name':'copy','import':{'source':'a file'}}")
                     .forEach((request, body) -> {
                         String[] words = request.split(" ", 2);
-                        JsonNode refusal = expect(403, key, words[0], words[1], body).json();
+                        JsonNode refusal =
+                                expect(403, key, words[0], words[1], body).json();
                         assertEquals(sql, refusal.at("/details/sql").asText(), request);
                     });
         }
@@ -168,10 +183,14 @@ class LimitedKeysTest {
     @Test
     void aLimitedKeyRevokesItself_butNoOtherKey() {
         String other = key("'sql':'none'").get("/v2/keys/current").text("id");
-        for (String fields : List.of("'sql':'none'", "'sql':'read','tenant':'shop'", "'sql':'owner','tenant':'shop','database':'app'")) {
+        for (String fields : List.of(
+                "'sql':'none'", "'sql':'read','tenant':'shop'", "'sql':'owner','tenant':'shop','database':'app'")) {
             TestApi key = key(fields);
             expect(403, key, "DELETE", "/v2/keys/" + other, "");
-            assertEquals(200, key.send("DELETE", "/v2/keys/current", "", "Idempotency-Key", "logout").status());
+            assertEquals(
+                    200,
+                    key.send("DELETE", "/v2/keys/current", "", "Idempotency-Key", "logout")
+                            .status());
             expect(401, key, "GET", "/v2/keys/current", "");
         }
         expect(403, key("'tenant':'shop'"), "DELETE", "/v2/keys/current", "");
@@ -186,7 +205,8 @@ class LimitedKeysTest {
         assertEquals("null true", unlimited.path("sql") + " " + unlimited.path("lasting"));
 
         for (String sql : List.of("write", "", "role:", "role:spg99", "role:a\\u0000", "role:" + "x".repeat(64))) {
-            JsonNode refusal = expect(400, API, "POST", "/v2/keys", "{'name':'a','sql':'" + sql + "'}").json();
+            JsonNode refusal = expect(400, API, "POST", "/v2/keys", "{'name':'a','sql':'" + sql + "'}")
+                    .json();
             assertEquals("sql", refusal.at("/details/field").asText());
         }
         expect(400, API, "POST", "/v2/keys", "{'name':'a','lasting':false}");
@@ -210,7 +230,8 @@ class LimitedKeysTest {
         nodes.withoutFormat7 = List.of("db2");
         try {
             for (String more : List.of("", ",'tenant':'shop','database':'app'")) {
-                String refusal = expect(409, API, "POST", "/v2/keys", "{'name':'a','sql':'read'" + more + "}").text("message");
+                String refusal = expect(409, API, "POST", "/v2/keys", "{'name':'a','sql':'read'" + more + "}")
+                        .text("message");
                 assertTrue(refusal.contains("limited keys") && refusal.contains("db2"), refusal);
             }
             expect(201, API, "POST", "/v2/keys", "{'name':'as before'}");

@@ -76,6 +76,8 @@ class KeysTest {
                 .replace("{client}", "1")
                 .replace("{job}", "1")
                 .replace("{request}", "1")
+                .replace("{grant}", "dev")
+                .replace("{person}", "nobody")
                 .replace("{query}", "1");
     }
 
@@ -94,7 +96,7 @@ class KeysTest {
                             .matches(
                                     ".*(credentials|required-script|rotation|timelines|diff|jobs|table-restores|role-sharing).*");
             // There is no such restore point or operation.
-            int allowed = route.pattern().matches(".*\\{(point|operation)}") ? 404 : 200;
+            int allowed = route.pattern().matches(".*\\{(point|grant|operation)}") ? 404 : 200;
             assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }

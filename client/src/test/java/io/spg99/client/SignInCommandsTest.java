@@ -1,0 +1,180 @@
+package io.spg99.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.client.FakePlatform.Outcome;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the client sends for a sign-in, and what it refuses itself. {@code JobSignInIT} has a real platform. */
+class SignInCommandsTest {
+
+    private static final String TOKEN = "eyJhead.eyJclaims.signature";
+    private static final String SIGN_INS = "/v2/sign-ins";
+
+    @TempDir
+    private Path home;
+
+    private FakePlatform platform;
+
+    @BeforeEach
+    void start() throws IOException {
+        platform = new FakePlatform();
+        answer(SIGN_INS, 201, "{'api_key': '" + FakePlatform.KEY + "', 'name': 'dev', 'person': 'developer@example.com'}");
+        answer(SIGN_INS + "/providers", 200, "{'providers': [{'name': 'company'}]}");
+    }
+
+    @AfterEach
+    void stop() {
+        platform.close();
+    }
+
+    private void answer(String path, int status, String json) {
+        platform.answers.put(path, new Api.Answer(status, json.replace('\'', '"')));
+    }
+
+    private Outcome run(Map<String, String> variables, String input, String... words) {
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("HOME", home.toString());
+        environment.put("SPG99_NODE_DATA", home.toString());
+        Outcome outcome = FakePlatform.run(environment, home, input, words);
+        assertFalse(outcome.toString().contains(TOKEN) || outcome.toString().contains(FakePlatform.KEY), outcome::toString);
+        return outcome;
+    }
+
+    private Outcome job(Map<String, String> variables) {
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("SPG99_URL", platform.url());
+        environment.put("SPG99_GRANT", "ci");
+        return run(environment, "", "tenant", "list");
+    }
+
+    private static void assertEnds(int exitCode, String message, Outcome outcome) {
+        assertEquals(exitCode, outcome.exitCode(), outcome::toString);
+        assertTrue(outcome.err().contains(message), outcome::toString);
+    }
+
+    @Test
+    void aJobSignsInWithTheTokenOfAFileAVariableOrGitHub() throws IOException {
+        Files.writeString(home.resolve("token"), TOKEN + "\r\n");
+        answer("/github", 200, "{'value': '" + TOKEN + "'}");
+        Map<String, String> gitHub = Map.of(
+                "ACTIONS_ID_TOKEN_REQUEST_URL", platform.url() + "/github?api-version=2.0",
+                "ACTIONS_ID_TOKEN_REQUEST_TOKEN", "runner");
+
+        for (Map<String, String> source :
+                List.of(Map.of("SPG99_ID_TOKEN_FILE", "token"), Map.of("SPG99_ID_TOKEN", TOKEN), gitHub)) {
+            platform.bodies.clear();
+            assertEnds(0, "", job(source));
+            assertEquals(List.of(Json.object().with("grant", "ci").with("id_token", TOKEN)), platform.bodies);
+        }
+
+        assertTrue(platform.reads.contains("/github?api-version=2.0&audience=" + platform.url()), platform.reads::toString);
+        answer("/github", 403, "{}");
+        assertEnds(Failure.FAILED, "GitHub has given the job no token", job(gitHub));
+    }
+
+    @Test
+    void aJobWithoutAUsableTokenIsToldWhatToSet() {
+        assertEnds(Failure.WRONG_CALL, "id-token: write", job(Map.of()));
+        assertEnds(Failure.WRONG_CALL, "does not name a text file", job(Map.of("SPG99_ID_TOKEN_FILE", TOKEN)));
+        assertEnds(Failure.WRONG_CALL, "does not contain an ID token", job(Map.of("SPG99_ID_TOKEN", "null")));
+        assertEnds(Failure.WRONG_CALL, "unset one", job(Map.of("SPG99_ID_TOKEN", TOKEN, "SPG99_TOKEN", "other")));
+        assertEquals(List.of(), platform.changes);
+
+        answer(SIGN_INS, 401, "{'error': 'Unauthorized', 'message': 'the token has expired'}");
+        assertEnds(Failure.NOT_ALLOWED, "refused the sign-in: the token has expired", job(Map.of("SPG99_ID_TOKEN", TOKEN)));
+    }
+
+    @Test
+    void aPersonGetsALinkWithTheHashOfTheSecret_andLoggingOutRevokesTheKey() throws Exception {
+        Outcome login = run(Map.of(), "0123-4567\r\n", "login", platform.url(), "--sso", "--grant", "dev");
+
+        Json sent = platform.bodies.getFirst();
+        byte[] hash = MessageDigest.getInstance("SHA-256").digest(sent.text("secret").getBytes(StandardCharsets.UTF_8));
+        assertEnds(0, platform.url() + "/#/confirm-login/" + HexFormat.of().formatHex(hash) + "\n", login);
+        assertFalse(login.toString().contains(sent.text("secret")), login::toString);
+        assertEquals("0123-4567 dev", sent.text("code") + " " + sent.text("grant"));
+        assertEnds(0, "", run(Map.of(), "", "tenant", "list"));
+
+        answer("/v2/tenants", 401, "{'error': 'Unauthorized'}");
+        assertEnds(Failure.NOT_ALLOWED, "to sign in again", run(Map.of(), "", "tenant", "list"));
+        assertEnds(0, "have ended", run(Map.of(), "", "logout"));
+        assertEquals(List.of("POST " + SIGN_INS, "DELETE /v2/keys/current"), platform.changes);
+    }
+
+    @Test
+    void aLogoutSaysSoIfItsKeyStaysValid() {
+        assertEnds(0, "", run(Map.of("SPG99_ID_TOKEN", TOKEN), "", "login", platform.url(), "--grant", "ci"));
+        answer("/v2/keys/current", 503, "{'error': 'Unavailable', 'message': 'the catalog is unavailable'}");
+
+        assertEnds(0, "stays valid until it expires", run(Map.of(), "", "logout"));
+        assertEnds(0, "No server is saved", run(Map.of(), "", "profile", "list"));
+    }
+
+    @Test
+    void aLoginWithoutACodeOrAProviderSavesNothing() {
+        assertEnds(Failure.WRONG_CALL, "no code", run(Map.of(), "", "login", platform.url(), "--sso"));
+        answer(SIGN_INS + "/providers", 200, "{'providers': []}");
+        assertEnds(Failure.FAILED, "has no provider", run(Map.of(), "code\n", "login", platform.url(), "--sso"));
+
+        assertEquals(List.of(), platform.changes);
+        assertEnds(0, "No server is saved", run(Map.of(), "", "profile", "list"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            grant create a --provider p                                         | --claim is missing
+            grant create a --provider p --claim groups                          | a name and a value
+            grant create a --provider p --claim g=a --claim g=b                 | create a grant for each
+            grant create a --provider p --claim g=a --tenant t --scope global   | only one of
+            grant create a --provider p --claim g=a --branches-of t/d --can all | leave out --can
+            grant set a                                                         | name what to change
+            key revoke                                                          | either the ID
+            key revoke 1 --person a                                             | either the ID
+            key revoke --person a                                               | Confirm with --yes
+            """)
+    void anInvalidCallChangesNothing(String call, String message) {
+        assertEnds(Failure.WRONG_CALL, message, platform.run(call.split(" ", -1)));
+        assertEquals(List.of(), platform.changes);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            claims: {g: a}                                            | lacks the field 'provider'
+            provider: p                                               | lacks the field 'claims'
+            provider: p, claims: {}                                   | at least one claim
+            provider: p, claims: {g: a, id: }                         | exactly one value
+            provider: p, claims: {g: a, g: b}                         | exactly one value
+            provider: p, claims: {g: [a, b]}                          | a single value
+            provider: p, claims: {g: a}, tenant: null                 | 'tenant' has no value
+            provider: p, claims: {g: a}, tenant: t, scope: global     | only one of
+            provider: p, claims: {g: a}, branches_of: main            | TENANT/DB
+            provider: p, claims: {g: a}, branches_of: t/d, can: all   | remove can
+            provider: p, claims: {g: a}, can: [fly]                   | can takes
+            provider: p, claims: {g: a}, sql: write                   | sql must be
+            provider: p, claims: {g: a}, lasting: maybe               | true or false
+            provider: p, claims: {g: a}, key_lifetime: 2d             | to 24h
+            """)
+    void anInvalidGrantInAFileIsRefusedWithItsLine(String fields, String message) {
+        byte[] file = ("grants:\n  dev: {" + fields + "}").getBytes(StandardCharsets.UTF_8);
+        String refusal = String.valueOf(assertThrows(Failure.class, () -> DesiredState.parse(file)).getMessage());
+        assertTrue(refusal.startsWith("line 2: ") && refusal.contains(message), refusal);
+    }
+}

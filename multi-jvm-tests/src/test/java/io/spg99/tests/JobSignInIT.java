@@ -1,0 +1,191 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Cli.Outcome;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** CI jobs sign in with the command line and a provider on loopback, and an operator manages their grants. */
+@Slow
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class JobSignInIT {
+
+    private static final String AUDIENCE = "https://db.example.com:8443";
+    private static final String SUBJECT = "repo:example/shop:pull_request";
+
+    private Path directory;
+    private OidcProvider provider;
+    private DevProcess dev;
+    private Cli cli;
+
+    @BeforeAll
+    void start() throws IOException {
+        directory = DevProcess.temporaryDirectory();
+        provider = new OidcProvider(directory);
+        dev = DevProcess.start(
+                directory.resolve("data"),
+                "-Dspg99.sign-in.providers.github.issuer=" + provider.issuer(),
+                "-Dspg99.sign-in.providers.github.audience=" + AUDIENCE);
+        provider.start(dev.get("api_url"));
+        cli = new Cli(dev);
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        if (dev != null) {
+            provider.close();
+            dev.close();
+            FileTree.delete(directory);
+        }
+    }
+
+    private Map<String, String> job(String grant, Map<String, ?> claims) throws Exception {
+        return Map.of("SPG99_URL", dev.get("api_url"), "SPG99_GRANT", grant, "SPG99_ID_TOKEN", provider.jobToken(claims));
+    }
+
+    private Outcome run(String line) throws Exception {
+        return cli.run(line.split(" ", -1));
+    }
+
+    private JsonNode show(String grant) throws Exception {
+        return new ObjectMapper().readTree(run("grant show " + grant + " --json").good().out());
+    }
+
+    private Outcome shell(String script) throws Exception {
+        Path home = Files.createTempDirectory(directory, "shell");
+        Files.createSymbolicLink(home.resolve(".spg99"), dev.data());
+        Files.createSymbolicLink(home.resolve("spg99"), Cli.LAUNCHER);
+        Path out = home.resolve("out");
+        ProcessBuilder builder = new ProcessBuilder("bash", "-c", "set -eu -o pipefail\n" + script)
+                .directory(home.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(out.toFile());
+        builder.environment().keySet().removeAll(List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME"));
+        builder.environment().put("HOME", home.toString());
+        return new Cli.Running(builder.start(), out, out).await();
+    }
+
+    /** Each push is a job of its own, whose key must find the branch that an earlier key has created. */
+    @Test
+    void theGuideToBranchesInCiWorksWithoutAStoredSecret() throws Exception {
+        List<String> blocks = Pattern.compile("(?s)```sh\n(.*?)```")
+                .matcher(Files.readString(Path.of("../docs/guide/branches-in-ci.md")))
+                .results()
+                .map(block -> block.group(1))
+                .toList();
+        String token = provider.jobToken(Map.of("aud", AUDIENCE, "sub", SUBJECT, "repository_id", "4711", "run_id", "9"));
+        Path file = Files.writeString(directory.resolve("token"), token);
+        String push = blocks.get(3);
+        String job = "(export SPG99_URL=%s SPG99_GRANT=ci SPG99_ID_TOKEN_FILE=%s PR=42\n%s)\n"
+                .formatted(dev.get("api_url"), file, push + push + blocks.get(4));
+
+        String out = shell(blocks.get(0) + blocks.get(1) + blocks.get(2) + job).good().out();
+
+        assertEquals(2, out.lines().filter(line -> line.contains("1@example.invalid")).count(), out);
+        JsonNode entries = new ObjectMapper().readTree(run("audit --person github:" + SUBJECT + " --json").good().out());
+        assertTrue(entries.findValuesAsText("action").containsAll(List.of("signIn", "deleteDatabase")), entries::toString);
+        assertEquals(List.of("9"), entries.findValuesAsText("run").stream().distinct().toList());
+        assertFalse(entries.toString().contains("eyJ"));
+    }
+
+    @Test
+    void givenAJobWithAnOpenSession_whenItIsRevoked_thenTheSessionEndsAndNoTokenIsInALog() throws Exception {
+        run("db create demo/nightly").good();
+        run("grant create nightly --provider github --claim workflow=nightly --tenant demo --sql read").good();
+        Map<String, ?> claims = Map.of("aud", AUDIENCE, "sub", "repo:example/nightly", "workflow", "nightly");
+        String url = cli.run(job("nightly", claims), "dsn", "demo/nightly", "--as", "jdbc").good().out().strip();
+        Outcome refused = cli.run(job("nightly", Map.of("aud", "other", "sub", "a")), "db", "list");
+        assertEquals(4, refused.exitCode(), refused::toString);
+        assertTrue(refused.err().contains("audience is not " + AUDIENCE), refused::toString);
+
+        try (Connection session = DriverManager.getConnection(url)) {
+            String people = run("people").good().out().replaceAll(" +", " ");
+            assertTrue(people.contains("github:repo:example/nightly nightly 1 1"), people);
+
+            run("key revoke --person github:repo:example/nightly --yes").good();
+
+            Awaitility.await().until(() -> !session.isValid(10));
+        }
+        assertThrows(SQLException.class, () -> DriverManager.getConnection(url).close());
+        assertTrue(run("key revoke --person nobody --yes").err().contains("'spg99 people'"));
+        List<Path> logs;
+        try (Stream<Path> files = Files.walk(dev.data().resolve("logs"))) {
+            logs = files.filter(Files::isRegularFile).toList();
+        }
+        assertFalse(logs.isEmpty());
+        for (Path log : logs) {
+            assertFalse(Files.readString(log, StandardCharsets.ISO_8859_1).contains("eyJ"), log::toString);
+        }
+    }
+
+    @Test
+    void givenAGrant_whenItIsSet_thenOnlyTheNamedPartsChange() throws Exception {
+        run("db create demo/parent").good();
+        run("grant create edited --provider github --claim dn=cn=a,ou=b --claim ref=main --branches-of demo/parent").good();
+
+        run("grant set edited --claim env=test --remove-claim ref --sql read").good();
+        assertEquals("{\"dn\":\"cn=a,ou=b\",\"env\":\"test\"}", show("edited").path("claims").toString());
+        run("grant set edited --tenant demo").good();
+
+        JsonNode grant = show("edited");
+        assertEquals(
+                "\"tenant\" [] \"read\" \"1h\"",
+                "%s %s %s %s".formatted(grant.get("scope"), grant.get("permissions"), grant.get("sql"), grant.get("key_lifetime")));
+        assertTrue(run("grant set edited --sql read").good().err().contains("like this already"));
+        assertTrue(run("grant list").good().out().contains("dn=cn=a,ou=b env=test"));
+        run("grant delete edited --yes").good();
+        assertTrue(run("grant show edited").err().contains("there is no grant 'edited'"));
+    }
+
+    @Test
+    void givenAFileWithGrants_whenItIsApplied_thenTheGrantsMatchItAndARepetitionChangesNothing() throws Exception {
+        String grants = """
+                grants:
+                  team: {provider: github, claims: {repository_id: 1}, tenant: applied, can: [delete, scale], sql: %s}
+                  previews: {provider: github, claims: {ref_protected: true}, branches_of: applied/main, key_lifetime: 90m}
+                """;
+        String file = "tenants: {applied: {databases: [main]}}\n" + grants;
+
+        assertTrue(apply(grants.formatted("read"), "").err().contains("neither in the file nor on the server"));
+        assertTrue(apply(file.formatted("read").replace("github", "other"), "").err().contains("but only github"));
+        apply(file.formatted("read"), "").good();
+        assertEquals("", apply(file.formatted("read"), "").good().out());
+        assertEquals("1h30m", show("previews").path("key_lifetime").asText());
+        assertTrue(apply(file.formatted("none"), "").good().out().contains("sql read -> none"));
+
+        run("grant create unlisted --provider github --claim a=b").good();
+        assertEquals("", apply(grants.formatted("none"), "").good().out());
+        assertEquals(2, apply(grants.formatted("none"), " --prune").exitCode());
+        String pruned = apply(grants.formatted("none"), " --prune --yes").good().out().replaceAll(" +", " ");
+
+        assertTrue(pruned.contains("delete grant unlisted") && !pruned.contains("tenant"), pruned);
+        assertEquals(List.of("previews", "team"), dev.api().get("/v2/grants").body().findValuesAsText("name"));
+    }
+
+    private Outcome apply(String text, String options) throws Exception {
+        return run("apply -f " + Files.writeString(directory.resolve("platform.yaml"), text) + options);
+    }
+}

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.Reconciler;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -145,6 +147,16 @@ class LoginRoutesTest {
             assertTrue(entries.contains(part), entries);
         }
         assertFalse(entries.contains(login.text("password")));
+    }
+
+    @Test
+    void givenAnExpiredLogin_thenAControlNodesRegularRunDeletesIt() {
+        String id = api.post(LOGINS, "{\"expires_in\":\"1s\"}").text("id");
+        Awaitility.await("its expiry").until(() -> !api.get(LOGINS + "?limit=500").body().contains(id));
+
+        new Reconciler(services.catalog(), services.databases()).run().toCompletableFuture().join();
+
+        assertEquals(0, services.catalog().sqlLogins().sweep().toCompletableFuture().join());
     }
 
     @Test

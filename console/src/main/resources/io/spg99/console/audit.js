@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get } from './api.js';
 import { count, moment } from './format.js';
+import { platform } from './rights.js';
 import { emptyView, failedView, listView, loadingView, update } from './ui.js';
 import { hasText, t } from './words.js';
 import './words-audit.js';
@@ -13,6 +14,8 @@ import './words-settings.js';
  * @property {string} at
  * @property {string | null} key_id
  * @property {string | null} key_name
+ * @property {string | null} [person]
+ * @property {string | null} [run] of a CI job
  * @property {string} client
  * @property {string | null} address
  * @property {string | null} forwarded_for
@@ -38,14 +41,16 @@ const INCIDENTAL = ['id', 'limit', 'offset', 'link'];
 const HEADINGS = ['audit_action', 'audit_object', 'api_key', 'audit_origin', 'audit_result', 'when'];
 
 export class AuditPage {
-  constructor() {
+  /** @param {URLSearchParams} query can name a person */
+  constructor(query) {
     /** @type {Entry[] | undefined} */
     this.entries = undefined;
     /** @type {unknown} */
     this.problem = undefined;
     /** The next page begins below this ID. @type {number | null} */
     this.next = null;
-    this.filter = new URLSearchParams();
+    this.person = query.get('person') ?? '';
+    this.filter = new URLSearchParams(this.person ? { person: this.person } : {});
     /** Counts the requests, so that a late answer to an earlier filter is ignored. */
     this.requests = 0;
   }
@@ -91,6 +96,9 @@ export class AuditPage {
       key: String(form.get('key')),
       result: String(form.get('result')),
     });
+    if (form.get('person')) {
+      this.filter.set('person', String(form.get('person')).trim());
+    }
     this.load();
   }
 
@@ -102,6 +110,7 @@ export class AuditPage {
           (name) =>
             html`<input name=${name} placeholder=${t(`audit_filter_${name}`)} aria-label=${t(`audit_filter_${name}`)} autocomplete="off" spellcheck="false" />`,
         )}
+        ${platform.hasSignIns || this.person ? this.personView() : nothing}
         <select name="result" aria-label=${t('audit_result')}>
           <option value="">${t('audit_all_results')}</option>
           ${['ok', 'refused', 'failed'].map((result) => html`<option value=${result}>${t(`audit_${result}`)}</option>`)}
@@ -109,6 +118,11 @@ export class AuditPage {
         <button class="quiet" type="submit">${t('search')}</button>
       </form>
       ${this.entriesView()}`;
+  }
+
+  personView() {
+    const label = t('audit_filter_person');
+    return html`<input name="person" value=${this.person} placeholder=${label} aria-label=${label} autocomplete="off" spellcheck="false" />`;
   }
 
   entriesView() {
@@ -133,7 +147,8 @@ function cells(entry) {
   return [
     html`<span title=${entry.action}>${hasText(`audit_${entry.action}`) ? t(`audit_${entry.action}`) : entry.action}</span>${details(entry).map((line) => html`<small>${line}</small>`)}`,
     object ? html`<span class="text">${object}</span>` : '',
-    html`<span class="text" title=${entry.key_id ?? nothing}>${entry.key_name ?? t('audit_no_key')}</span>`,
+    html`<span class="text" title=${entry.key_id ?? nothing}>${entry.person ?? entry.key_name ?? t('audit_no_key')}</span>
+      ${entry.person ? html`<small>${entry.key_name} ${entry.run}</small>` : nothing}`,
     html`${t(`via_${entry.client}`)}<small>${address}</small>`,
     html`<span class=${entry.result}>${t(`audit_${entry.result}`)}</span><small>${entry.error}</small>
       ${entry.count > 1 ? html`<small>${t('audit_times', { count: count(entry.count) })}</small>` : nothing}`,

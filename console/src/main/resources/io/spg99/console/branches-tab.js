@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { BranchTree } from './branches.js';
 import { NOW } from './moments.js';
 import { requiredScriptButton } from './required-script.js';
-import { may } from './rights.js';
+import { mayReadAll } from './rights.js';
 import { diffView, loadDiff } from './schema-diff.js';
 import { update, why } from './ui.js';
 import { t } from './words.js';
@@ -57,7 +57,7 @@ export class BranchesPage {
         </section>
         <section class="card comparison">
           <h2>${t('diff_open')}</h2>
-          ${may('can_create_db') ? html`${this.formView(database)} ${this.resultView(database)}` : html`<p class="hint">${t('no_comparing')}</p>`}
+          ${mayReadAll() ? html`${this.formView(database)} ${this.resultView(database)}` : html`<p class="hint">${t('no_comparing')}</p>`}
         </section>
       </div>`
     );

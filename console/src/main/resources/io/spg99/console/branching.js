@@ -104,15 +104,20 @@ async function takeBack(branch) {
   });
 }
 
-/** @param {Branch} branch @param {import('./connect.js').Access} [login] */
+/** @param {string} dsn @param {import('./connect.js').Access} [login] */
+function dsnView(dsn, login) {
+  return html`<div class="code"><pre tabindex="0">${dsn.replace(/(?<=\/\/[^:]+:)[^@]+/, '••••••••')}</pre>${copyButton(dsn)}</div>
+    <p>${t('branch_dsn')} ${login ? certificateNote(login) : nothing}</p>`;
+}
+
+/** A key without SQL access gets no DSN. @param {Branch} branch @param {import('./connect.js').Access} [login] */
 function showBranch(branch, login) {
   const dsn = login ? plainUrl(login) : branch.dsn;
   ask({
     title: t('created_database', branch),
     action: t('branch_open'),
     dismiss: () => t('close'),
-    view: () => html`<div class="code"><pre tabindex="0">${dsn.replace(/(?<=\/\/[^:]+:)[^@]+/, '••••••••')}</pre>${copyButton(dsn)}</div>
-      <p>${t('branch_dsn')} ${login ? certificateNote(login) : nothing}</p> ${broughtBackView(branch.brought_back)}
+    view: () => html`${dsn ? dsnView(dsn, login) : nothing} ${broughtBackView(branch.brought_back)}
       ${branch.losses?.some(({ kind }) => kind === 'jobs') ? html`<p>${t('branch_jobs_off')}</p>` : nothing}`,
     work: async () => {
       location.hash = addressOf(branch);

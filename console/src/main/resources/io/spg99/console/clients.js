@@ -4,6 +4,7 @@ import { html, nothing } from 'lit-html';
 import { get, pathOf, remove } from './api.js';
 import { isLost } from './contact.js';
 import { ago, count, moment } from './format.js';
+import { LoginList } from './logins.js';
 import { poll } from './polling.js';
 import { may } from './rights.js';
 import { ask, failedView, listView, loadingView, say, update } from './ui.js';
@@ -16,6 +17,7 @@ import './words-clients.js';
  * @typedef {object} Client
  * @property {string} id
  * @property {string} role
+ * @property {string | null} [person]
  * @property {string} address
  * @property {string} application_name
  * @property {boolean} [platform]
@@ -38,8 +40,8 @@ function timeView(time) {
 }
 
 /** The platform's sessions use the tenant's login and the caller's address, which would suggest a client of the user. @param {Partial<Client>} client */
-function originView({ role, address, application_name, platform }) {
-  return platform ? html`<b>${application_name}</b>` : html`<b>${application_name || t('client_unnamed')}</b> · <code>${role}</code> · ${address}`;
+function originView({ role, person, address, application_name, platform }) {
+  return platform ? html`<b>${application_name}</b>` : html`<b>${application_name || t('client_unnamed')}</b> · <code>${person ?? role}</code> · ${address}`;
 }
 
 /** @param {AwakeCause} cause */
@@ -92,6 +94,7 @@ export class ClientsPage {
     /** @type {unknown} */
     this.problem = undefined;
     this.asked = 0;
+    this.logins = new LoginList(pathOf(host), () => this.load());
   }
 
   open() {
@@ -104,6 +107,7 @@ export class ClientsPage {
 
   async load() {
     const mine = ++this.asked;
+    this.logins.load();
     try {
       const page = await get(`${this.path}?limit=${LIMIT}&after=${this.after}`);
       this.page = mine === this.asked ? page : this.page;
@@ -142,7 +146,7 @@ export class ClientsPage {
     const tags = mode ? [t(mode), ...client.pinned] : client.pinned;
     return [
       client.application_name || html`<span class="hint">${t('client_unnamed')}</span>`,
-      client.role,
+      client.person ? html`${client.person} <small>${client.role}</small>` : client.role,
       client.address,
       html`${t(`client_${client.state}`)} ${tags.map((tag) => html`<span class="tag">${tag}</span> `)}`,
       timeView(client.connected_at),
@@ -161,7 +165,7 @@ export class ClientsPage {
     return html`${awakeView(this.host.database?.awake_because)}
       ${missing_gateways ? html`<p class="problem">${t('clients_missing')}</p>` : nothing}
       ${total ? listView(HEADINGS, rows, ids) : html`<section class="card"><p class="hint">${t('clients_none')}</p></section>`}
-      ${this.after || items.length < total ? this.pagesView(items, total) : nothing}`;
+      ${this.after || items.length < total ? this.pagesView(items, total) : nothing} ${this.logins.view()}`;
   }
 
   /** @param {Client[]} items @param {number} total */

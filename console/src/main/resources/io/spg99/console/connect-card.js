@@ -1,10 +1,11 @@
 // The card Connect on a database's overview.
 
 import { html, nothing } from 'lit-html';
-import { get, pathOf, post } from './api.js';
+import { get, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
-import { may } from './rights.js';
-import { ask, copyButton, say, update } from './ui.js';
+import { moment } from './format.js';
+import { may, mayRunSql } from './rights.js';
+import { ask, attempt, copyButton, say, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -21,22 +22,30 @@ export class ConnectCard {
   }
 
   async load() {
-    if (may('can_create_db')) {
+    if (mayRunSql()) {
       // After a failure, the page says that there is no such database.
       this.credentials = await get(`${this.path}/credentials`).catch(() => undefined);
       update();
     }
   }
 
+  /** A login that has ended makes room for what the key gets without asking. */
+  refresh() {
+    if (Date.parse(this.credentials?.login?.expires_at ?? '') < serverTime()) {
+      this.load();
+    }
+  }
+
   /** @param {Database} database */
   view(database) {
     if (!this.credentials) {
-      return may('can_create_db') ? nothing : html`<section class="card"><h2>${t('connect')}</h2><p>${t('no_credentials')}</p></section>`;
+      return mayRunSql() ? nothing : html`<section class="card"><h2>${t('connect')}</h2><p>${t('no_credentials')}</p></section>`;
     }
     /** @type {Record<string, (access: import('./connect.js').Access) => string>} */
     const clients = CLIENTS;
     const text = clients[this.client](access(this.credentials, database.name, this.verified));
     const shown = this.shown ? text : text.replaceAll(this.credentials.pg_password, '••••••••');
+    const { login } = this.credentials;
     /** @param {Partial<ConnectCard>} change */
     const set = (change) => () => {
       Object.assign(this, change);
@@ -50,18 +59,29 @@ export class ConnectCard {
       <div class="code"><pre tabindex="0">${shown}</pre>${copyButton(text)}</div>
       <div class="row">
         <label class="check"><input type="checkbox" .checked=${this.verified} @change=${set({ verified: !this.verified })} />${t('verify_ca')}</label>
-        <button class="quiet small" @click=${set({ shown: !this.shown })}>${t(this.shown ? 'hide_password' : 'show_password')}</button>
+        <span>
+          <button class="quiet small" @click=${() => attempt(() => this.askForLogin())}>${t('temporary_login')}</button>
+          <button class="quiet small" @click=${set({ shown: !this.shown })}>${t(this.shown ? 'hide_password' : 'show_password')}</button>
+        </span>
       </div>
+      ${login ? html`<p class="hint ends" role="status">${t(login.sql === 'read' ? 'reader_ends' : 'login_ends', { moment: moment(login.expires_at) })}</p>` : nothing}
       ${this.verified && this.credentials.ca_certificate ? html`<p class="hint">${t('verify_hint')} <a href="/v2/ca.crt" download=${CA_FILE}>${t('download_ca')}</a></p>` : nothing}
       ${
-        database.parent
+        database.parent && !login
           ? html`<div class="row">
             <span class="hint">${t('branch_password')}</span>
-            <button class="quiet small" @click=${() => this.askToRotate(database)}>${t('rotate')}</button>
+            ${may('can_create_db') ? html`<button class="quiet small" @click=${() => this.askToRotate(database)}>${t('rotate')}</button>` : nothing}
           </div>`
           : nothing
       }
     </section>`;
+  }
+
+  async askForLogin() {
+    (await import('./logins.js')).askForLogin(this.path, (login) => {
+      this.credentials &&= { ...this.credentials, pg_user: login.user, pg_password: login.password, login };
+      update();
+    });
   }
 
   /** @param {Database} database a branch */

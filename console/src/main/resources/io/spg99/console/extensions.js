@@ -2,6 +2,7 @@
 
 import { html } from 'lit-html';
 import { pathOf } from './api.js';
+import { mayWrite } from './rights.js';
 import { readCatalog, transact, wakeView } from './session.js';
 import { quoted } from './statements.js';
 import { attempt, emptyView, failedView, listView, say, update, valueOf } from './ui.js';
@@ -78,7 +79,7 @@ export class ExtensionsPage {
         html`<span lang="en">${comment}</span>`,
         isEnabled
           ? html`<span class="tag">${t('extension_enabled')}</span>`
-          : html`<button class="quiet small" aria-label="${t('extension_enable')}: ${name}" ?disabled=${this.isEnabling} @click=${() => this.enable(name)}>
+          : html`<button class="quiet small" aria-label="${t('extension_enable')}: ${name}" ?disabled=${this.isEnabling || !mayWrite()} @click=${() => this.enable(name)}>
               ${t('extension_enable')}
             </button>`,
       ]);

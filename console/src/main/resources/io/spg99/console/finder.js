@@ -13,7 +13,7 @@ const SHOWN = 8;
 /** More are fetched than shown, so that an exact name is found among many that contain it. */
 const FETCHED = 100;
 const WAIT_MS = 120;
-const PAGES = ['databases', 'tenants', 'keys', 'usage', 'cluster', 'page_reads', 'activity', 'audit'];
+const PAGES = ['databases', 'tenants', 'keys', 'people', 'usage', 'cluster', 'page_reads', 'activity', 'audit'];
 
 export function openFinder() {
   const dialog = document.createElement('dialog');

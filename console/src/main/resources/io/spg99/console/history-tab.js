@@ -12,7 +12,7 @@ import { withOlderCommits } from './marks.js';
 import { isLsn, momentAt, NOW, parseMoment } from './moments.js';
 import { RestorePoints } from './points.js';
 import { askToRestore } from './restoring.js';
-import { may } from './rights.js';
+import { isOwner, may, mayReadAll } from './rights.js';
 import { askToCompare } from './schema-diff.js';
 import { askToRestoreTable, restoreTableButton } from './table-restore.js';
 import { Timeline } from './timeline.js';
@@ -199,9 +199,17 @@ export class HistoryPage {
                 ${t(this.isOpeningPreview ? 'preview_opening' : 'preview_open')}
               </button>
               <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToBranch(database, usable)}>${t('branch_here')}</button>
-              <button class="quiet" ?disabled=${!usable} @click=${() => usable && this.points.askToCreate(usable)}>${t('point_here')}</button>
-              <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToCompare(database, usable, this.tree.databases)}>${t('diff_open')}</button>
-              <button class="quiet" ?disabled=${!usable || usable === NOW} @click=${() => usable && askToRestoreTable(database, usable)}>${t('table_restore')}</button>`
+              <button class="quiet" ?disabled=${!usable} @click=${() => usable && this.points.askToCreate(usable)}>${t('point_here')}</button>`
+            : nothing
+        }
+        ${
+          mayReadAll()
+            ? html`<button class="quiet" ?disabled=${!usable} @click=${() => usable && askToCompare(database, usable, this.tree.databases)}>${t('diff_open')}</button>`
+            : nothing
+        }
+        ${
+          isOwner()
+            ? html`<button class="quiet" ?disabled=${!usable || usable === NOW} @click=${() => usable && askToRestoreTable(database, usable)}>${t('table_restore')}</button>`
             : nothing
         }
         ${

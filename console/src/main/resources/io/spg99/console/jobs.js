@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { get, patch, pathOf } from './api.js';
 import { ago, count, milliseconds, moment } from './format.js';
 import { askToSchedule, askToUnschedule, setActive } from './job-changes.js';
-import { may } from './rights.js';
+import { isOwner, may } from './rights.js';
 import { ask, attempt, emptyView, failedView, listView, loadingView, say, update } from './ui.js';
 import { hasText, t } from './words.js';
 import './words-jobs.js';
@@ -143,8 +143,9 @@ export class JobsPage {
       say(t(job.active ? 'job_paused' : 'job_resumed', { name }));
       await this.read();
     };
-    return html`${job.last_run ? button('job_runs', () => this.showRuns(job)) : nothing} ${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
+    const changes = html`${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
       ${button('delete', async () => askToUnschedule(this.path, { id: job.id, name }, () => this.read()), 'bad')}`;
+    return html`${job.last_run ? button('job_runs', () => this.showRuns(job)) : nothing} ${isOwner() ? changes : nothing}`;
   }
 
   view() {
@@ -176,7 +177,8 @@ export class JobsPage {
     }
     const { page } = this;
     const { time_zone: zone, items, total } = page;
-    const create = html`<button class="primary" @click=${() => askToSchedule(this.path, page, () => this.read())}>${t('job_create')}</button>`;
+    const schedule = () => askToSchedule(this.path, page, () => this.read());
+    const create = isOwner() ? html`<button class="primary" @click=${schedule}>${t('job_create')}</button>` : nothing;
     if (total === 0) {
       return emptyView(t('jobs_none'), t('jobs_none_hint'), create);
     }

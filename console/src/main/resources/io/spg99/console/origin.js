@@ -10,7 +10,7 @@ import { isPreview } from './lineage.js';
 import { NOW } from './moments.js';
 import { preparedTagsView } from './preparing.js';
 import { askToReset, askToRestore } from './restoring.js';
-import { may } from './rights.js';
+import { may, mayReadAll } from './rights.js';
 import { attempt, branchTagsView, Refusal, update } from './ui.js';
 import { t } from './words.js';
 
@@ -76,11 +76,11 @@ export class Origin {
       this.withParent(branch, (parent) =>
         attempt(async () => (await withStyle('history.css', import('./schema-diff.js'))).askToCompare(branch, NOW, [parent])),
       );
-    if (!may('can_create_db') || this.isParentDeleted) {
+    if (this.isParentDeleted) {
       return nothing;
     }
-    return html`<button class="quiet small" ?disabled=${branch.restoring} @click=${compare}>${t('diff_open')}</button>
-      ${may('can_delete') ? html`<button class="quiet small" ?disabled=${branch.restoring} @click=${reset}>${t('reset_from_parent')}</button>` : nothing}`;
+    return html`${mayReadAll() ? html`<button class="quiet small" ?disabled=${branch.restoring} @click=${compare}>${t('diff_open')}</button>` : nothing}
+      ${may('can_create_db') && may('can_delete') ? html`<button class="quiet small" ?disabled=${branch.restoring} @click=${reset}>${t('reset_from_parent')}</button>` : nothing}`;
   }
 
   /** @param {Database} preview @param {string} next the address to go to when the preview is gone */

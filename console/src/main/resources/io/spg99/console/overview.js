@@ -53,6 +53,7 @@ export class OverviewPage {
   }
 
   async refresh() {
+    this.connect.refresh();
     if (this.host.database?.awake_because?.length && !this.clients) {
       this.clients = await import('./clients.js').catch(() => undefined);
       update();

@@ -1,10 +1,14 @@
 // The form fields and the tags of masked and schema-only branches.
 
 import { html, nothing } from 'lit-html';
+import { isOwner } from './rights.js';
 import { t } from './words.js';
 
 /** @param {string} hint */
 export function scriptView(hint) {
+  if (!isOwner()) {
+    return nothing;
+  }
   return html`<label>${t('prepare')}<textarea name="prepare" rows="3" spellcheck="false" autocapitalize="off"></textarea><small>${hint}</small></label>`;
 }
 

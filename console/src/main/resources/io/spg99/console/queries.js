@@ -5,7 +5,7 @@ import { get, pathOf, post } from './api.js';
 import { isLost } from './contact.js';
 import { ago, count, milliseconds, moment } from './format.js';
 import { withStyle } from './later.js';
-import { may } from './rights.js';
+import { may, mayRunSql } from './rights.js';
 import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-monitoring.js';
@@ -119,7 +119,7 @@ export class QueriesPage {
   /** @param {string} text of a statement */
   planButton(text) {
     const show = () => attempt(async () => (await withStyle('data.css', import('./explain.js'))).showPlan(this.database, text));
-    return may('can_create_db') && HAS_PLAN.test(text)
+    return mayRunSql() && HAS_PLAN.test(text)
       ? html`<button class="quiet small" title=${t('plan_hint')} @click=${show}>${t('plan')}</button>`
       : nothing;
   }

@@ -7,7 +7,7 @@ import { access, certificateNote, plainUrl } from './connect.js';
 import { count, milliseconds, size } from './format.js';
 import { loadGroups, placementView } from './groups.js';
 import { profileText } from './profiles.js';
-import { may } from './rights.js';
+import { mayRunSql } from './rights.js';
 import { SettingsForm } from './settings-form.js';
 import { copyButton, listView, update } from './ui.js';
 import { t } from './words.js';
@@ -68,7 +68,7 @@ export class ReplicationPage {
   async open() {
     this.form.load();
     this.loadGroups();
-    if (may('can_create_db')) {
+    if (mayRunSql()) {
       this.credentials = await get(`${pathOf(this.host)}/credentials`).catch(() => undefined);
       update();
     }

@@ -2,7 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf, put, remove } from './api.js';
-import { may } from './rights.js';
+import { isOwner, may } from './rights.js';
 import { ask, attempt, say } from './ui.js';
 import { t } from './words.js';
 
@@ -11,7 +11,7 @@ import { t } from './words.js';
 
 /** @param {Database} database */
 export function requiredScriptButton(database) {
-  return may('can_create_db') && may('can_scale')
+  return may('can_create_db') && isOwner() && may('can_scale')
     ? html`<button class="quiet" @click=${() => attempt(() => edit(database))}>${t('required_script')}</button>`
     : nothing;
 }

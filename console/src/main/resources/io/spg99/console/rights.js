@@ -21,6 +21,9 @@ export function forgetSession() {
   keptPages.clear();
 }
 
+/** The providers at which people sign in, and whether anybody signs in, be it only a CI job. */
+export const platform = { providers: /** @type {{name: string}[]} */ ([]), hasSignIns: false };
+
 export function holder() {
   return key;
 }
@@ -30,8 +33,27 @@ export function may(permission) {
   return key.permissions.includes(permission);
 }
 
+/** Returns none, read, owner or role:NAME. For a key without limits, can_create_db decides that. */
+export function sqlAccess() {
+  return key.sql ?? (may('can_create_db') ? 'owner' : 'none');
+}
+
+export const mayRunSql = () => sqlAccess() !== 'none';
+
+export const mayWrite = () => mayRunSql() && sqlAccess() !== 'read';
+
+/** A diff and the lists of jobs and roles show what the owner sees. */
+export const mayReadAll = () => ['read', 'owner'].includes(sqlAccess());
+
+export const isOwner = () => sqlAccess() === 'owner';
+
+export const seesPasswords = () => isOwner() && key.lasting !== false;
+
 /** @param {string} page its name in the menu */
 export function maySee(page) {
+  if (page === 'people') {
+    return platform.hasSignIns && key.scope === 'global';
+  }
   return key.scope !== 'tenant' || !['keys', 'cluster', 'page_reads'].includes(page);
 }
 
@@ -39,6 +61,11 @@ export function mayManageNodes() {
   return key.scope === 'global' && PERMISSIONS.every(may);
 }
 
-export function mayManageKeys() {
+export function mayRevokeKeys() {
   return key.scope !== 'tenant' && PERMISSIONS.every(may);
+}
+
+/** A new key would outlive a limited one. */
+export function mayCreateKeys() {
+  return mayRevokeKeys() && seesPasswords();
 }

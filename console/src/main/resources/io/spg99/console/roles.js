@@ -4,6 +4,7 @@ import { html, nothing } from 'lit-html';
 import { get, pathOf } from './api.js';
 import { access, certificateNote, plainUrl } from './connect.js';
 import { count } from './format.js';
+import { mayWrite } from './rights.js';
 import { newPassword, PASSWORD, verifierOf } from './scram.js';
 import { administer, checkName, readCatalog, wakeView } from './session.js';
 import { ownStatement, quoted } from './statements.js';
@@ -184,9 +185,11 @@ export class RolesPage {
   /** @param {string} name of a role @param {string} [password] known only just after it was set */
   showDsn(name, password) {
     const owner = this.found?.owner;
+    // The user of a login that ends is not the owner's name.
+    const ownerName = this.found?.roles.find((role) => role.isOwner)?.name;
     if (owner) {
-      const isOwner = name === owner.user;
-      const dsn = plainUrl(isOwner ? owner : { ...owner, user: `${name}.${owner.user}`, password: password ?? 'PASSWORD' });
+      const isOwner = name === ownerName;
+      const dsn = plainUrl(isOwner ? owner : { ...owner, user: `${name}.${ownerName}`, password: password ?? 'PASSWORD' });
       ask({
         title: t('role_dsn_of', { name }),
         view: () => html`<div class="code"><pre tabindex="0">${dsn.replace(owner.password, '••••••••')}</pre>${copyButton(dsn)}</div>
@@ -210,7 +213,8 @@ export class RolesPage {
       role.memberOf.join(', '),
       this.actionsView(role),
     ]);
-    return html`<div class="row">${wakeView(false)}<button class="primary" @click=${() => attempt(() => this.askToCreate())}>${t('role_create')}</button></div>
+    const create = html`<button class="primary" @click=${() => attempt(() => this.askToCreate())}>${t('role_create')}</button>`;
+    return html`<div class="row">${wakeView(false)}${mayWrite() ? create : nothing}</div>
       <div class="roles">${listView(['name', 'role_login', 'role_member_of', 'actions'], rows, roles.map(({ name }) => name))}</div>
       ${roles.length === MAX_LISTED ? html`<p class="hint">${t('roles_cut', { count: count(MAX_LISTED) })}</p>` : nothing}`;
   }
@@ -221,7 +225,7 @@ export class RolesPage {
     /** @param {string} word @param {() => Promise<void>} action @param {string} [style] */
     const button = (word, action, style = '') =>
       html`<button class="quiet small ${style}" aria-label="${t(word)}: ${name}" @click=${() => attempt(action)}>${t(word)}</button>`;
-    const mayChange = role.mayChange && !role.isOwner;
+    const mayChange = role.mayChange && !role.isOwner && mayWrite();
     return html`${canLogin ? button('role_dsn', async () => this.showDsn(name)) : nothing}
       ${canLogin && mayChange ? button('rotate', () => this.askForPassword(name)) : nothing}
       ${mayChange ? button(canLogin ? 'role_lock' : 'role_unlock', () => this.askToSwitchLogin(role)) : nothing}

@@ -6,6 +6,7 @@ import { CsvExport } from './export.js';
 import { count } from './format.js';
 import { gridView } from './grid.js';
 import { jsonTypeOf } from './json.js';
+import { mayWrite } from './rights.js';
 import { askToDelete, askToEditCell, askToInsert, readRow } from './row.js';
 import { transact } from './session.js';
 import { allRows, countRows, EDITED_LENGTH, OPERATORS, page, PAGE_ROWS, SHOWN_LENGTH, someRows } from './statements.js';
@@ -73,7 +74,7 @@ export class Rows {
   /** Why rows cannot be changed here; empty if they can. */
   get whyReadOnly() {
     const { kind, key } = this.table;
-    return !['r', 'p'].includes(kind) ? t('rows_not_a_table') : key.length === 0 ? t('rows_no_key') : '';
+    return !mayWrite() ? t('only_reads') : !['r', 'p'].includes(kind) ? t('rows_not_a_table') : key.length === 0 ? t('rows_no_key') : '';
   }
 
   /** @param {(signal: AbortSignal) => Promise<void>} work */

@@ -10,7 +10,7 @@ import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
 import { isBackslashCommand, KNOWN_COMMANDS, runBackslashCommand } from './psql.js';
 import { resultView } from './results.js';
-import { keptPages } from './rights.js';
+import { keptPages, mayWrite } from './rights.js';
 import { readCatalog } from './session.js';
 import { structureView } from './structure.js';
 import { ask, errorKind, update, why } from './ui.js';
@@ -83,7 +83,7 @@ class SqlPage {
     this.editor = new Editor(`${tenant}/${name}`, { run: () => this.run(), explain: () => this.explain() });
     this.queries = new KeptQueries(`${tenant}/${name}`);
     this.export = new CsvExport(this.database);
-    this.readOnly = false;
+    this.readOnly = !mayWrite();
     /** While something runs. @type {AbortController | undefined} */
     this.running = undefined;
     this.begun = 0;
@@ -274,7 +274,7 @@ class SqlPage {
           <button class="quiet" title=${t('sql_analyze_hint')} ?disabled=${!!this.running || !this.editor.isReady} @click=${() => this.analyze()}>${t('sql_analyze')}</button>
           <button class="quiet" ?disabled=${isEmpty} @click=${() => askToSave(this.queries, this.editor.chosen().text)}>${t('sql_save')}</button>
           ${this.export.buttonView('export', () => ({ query: this.editor.chosen().text }), isEmpty)}
-          <label class="check"><input type="checkbox" name="read_only" .checked=${this.readOnly} @change=${toggle} />${t('sql_read_only')}</label>
+          <label class="check"><input type="checkbox" name="read_only" .checked=${this.readOnly} ?disabled=${!mayWrite()} @change=${toggle} />${t('sql_read_only')}</label>
         </div>
         <p class="hint" role="status">${this.summary}</p>
       </div>

@@ -7,7 +7,7 @@ import { commitMark, momentView } from './history-texts.js';
 import { tablesOf } from './marks.js';
 import { runningView } from './operation-texts.js';
 import { awaitEnd } from './outcome.js';
-import { may } from './rights.js';
+import { isOwner } from './rights.js';
 import { ask, Refusal, say } from './ui.js';
 import { t } from './words.js';
 
@@ -20,7 +20,7 @@ const POLL_MS = 500;
 /** @param {Named} database @param {import('./types.js').Commit} commit */
 export function restoreTableButton(database, commit) {
   const tables = tablesOf(commit);
-  return may('can_create_db') && tables.length > 0
+  return isOwner() && tables.length > 0
     ? html`<button class="quiet small" @click=${() => askToRestoreTable(database, commitMark(commit), tables)}>${t('table_restore')}</button>`
     : nothing;
 }

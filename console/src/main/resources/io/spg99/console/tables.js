@@ -6,7 +6,7 @@ import { addressOf, pathOf } from './api.js';
 import { describeTable, listTables, MAX_LISTED } from './catalog.js';
 import { count, size } from './format.js';
 import { invitationView } from './moving-in.js';
-import { keptPages } from './rights.js';
+import { keptPages, mayWrite } from './rights.js';
 import { Rows } from './rows.js';
 import { wakeView } from './session.js';
 import { structureView } from './structure.js';
@@ -196,7 +196,7 @@ export class TablesPage {
         ${this.searched && relations.length === 0 ? html`<p class="hint">${t('no_match')}</p>` : nothing}
         ${relations.length === MAX_LISTED ? html`<p class="hint">${t('tables_cut', { count: count(MAX_LISTED) })}</p>` : nothing}
       </div>
-      <button class="quiet" @click=${() => this.import()}>${t('csv_import_new')}</button>
+      ${mayWrite() ? html`<button class="quiet" @click=${() => this.import()}>${t('csv_import_new')}</button>` : nothing}
     </aside>`;
   }
 
@@ -221,7 +221,7 @@ export class TablesPage {
     if (!chosen) {
       return this.list?.relations.length || this.searched
         ? emptyView(t('choose_table'), '')
-        : html`${emptyView(t('no_tables'), t('no_tables_hint'))}${invitationView(this.tenant, this.name)}`;
+        : html`${emptyView(t('no_tables'), mayWrite() ? t('no_tables_hint') : '')}${mayWrite() ? invitationView(this.tenant, this.name) : nothing}`;
     }
     if (!rows) {
       return this.tableProblem ? failedView(this.tableProblem, () => this.show(chosen, this.query)) : rows === null ? emptyView(t('table_gone', chosen), '') : loadingView();
@@ -238,7 +238,7 @@ export class TablesPage {
         <h2>${table.schema}.${table.name} <small class="tag">${t(`kind_${table.kind}`)}</small></h2>
         <div class="actions">
           ${['rows', 'structure'].map(partView)}
-          ${['r', 'p'].includes(table.kind) ? html`<button class="quiet" @click=${() => this.import(table)}>${t('csv_import_csv')}</button>` : nothing}
+          ${mayWrite() && ['r', 'p'].includes(table.kind) ? html`<button class="quiet" @click=${() => this.import(table)}>${t('csv_import_csv')}</button>` : nothing}
         </div>
       </header>
       ${this.part === 'rows' ? keyed(rows, rows.view()) : structureView(table)}`;

@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { addressOf } from './api.js';
 import { LaterPage, withStyle } from './later.js';
 import { OverviewPage } from './overview.js';
-import { may } from './rights.js';
+import { holder, mayReadAll, mayRunSql, sqlAccess } from './rights.js';
 import { shownState, stateView } from './ui.js';
 import { t } from './words.js';
 
@@ -17,19 +17,19 @@ import { t } from './words.js';
  */
 export const PARTS = {
   overview: (host) => new OverviewPage(host),
-  tables: ({ tenant, name }, query) => asOwner(import('./tables.js'), ({ TablesPage }) => new TablesPage(tenant, name, query)),
-  sql: (host) => asOwner(import('./sql.js'), ({ sqlPageOf }) => sqlPageOf(host)),
+  tables: ({ tenant, name }, query) => withSql(mayRunSql(), import('./tables.js'), ({ TablesPage }) => new TablesPage(tenant, name, query)),
+  sql: (host) => withSql(mayRunSql(), import('./sql.js'), ({ sqlPageOf }) => sqlPageOf(host)),
   branches: (host) => later('history.css', import('./branches-tab.js'), ({ BranchesPage }) => new BranchesPage(host)),
   history: (host, query) => later('history.css', import('./history-tab.js'), ({ HistoryPage }) => new HistoryPage(host, query)),
   metrics: ({ tenant, name }) => later('metrics.css', import('./metrics.js'), ({ MetricsPart }) => new MetricsPart(tenant, name)),
   queries: ({ tenant, name }) => later('monitoring.css', import('./queries.js'), ({ QueriesPage }) => new QueriesPage(tenant, name)),
   clients: (host) => new LaterPage(async () => new (await import('./clients.js')).ClientsPage(host)),
   logs: ({ tenant, name }) => later('monitoring.css', import('./logs.js'), ({ LogsPage }) => new LogsPage(tenant, name)),
-  jobs: (host) => asOwner(import('./jobs.js'), ({ JobsPage }) => new JobsPage(host)),
-  roles: ({ tenant, name }) => asOwner(import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
+  jobs: (host) => withSql(mayReadAll(), import('./jobs.js'), ({ JobsPage }) => new JobsPage(host)),
+  roles: ({ tenant, name }) => withSql(mayReadAll(), import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
   settings: (host, query) => later('settings.css', import('./settings-tab.js'), ({ SettingsPage }) => new SettingsPage(host, query)),
   replication: (host) => later('settings.css', import('./replication.js'), ({ ReplicationPage }) => new ReplicationPage(host)),
-  extensions: ({ tenant, name }) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
+  extensions: ({ tenant, name }) => withSql(mayRunSql(), import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
 };
 
 /** The tabs with their pages. A tab opens its first page. @type {Record<string, string[]>} */
@@ -51,17 +51,18 @@ function later(style, module, create) {
 }
 
 /**
- * A page that runs SQL as the database's owner, which only a key that may see the owner's password can do.
+ * A page that runs SQL with the key's SQL access.
  *
  * @template T
+ * @param {boolean} isAllowed
  * @param {Promise<T>} module
  * @param {(module: T) => Page} create
  * @returns {Page}
  */
-function asOwner(module, create) {
-  return may('can_create_db')
+function withSql(isAllowed, module, create) {
+  return isAllowed
     ? later('data.css', module, create)
-    : { open() {}, close() {}, view: () => html`<section class="card"><p>${t('no_sql')}</p></section>` };
+    : { open() {}, close() {}, view: () => html`<section class="card"><p>${t(holder().sql ? 'little_sql' : 'no_sql', { sql: sqlAccess() })}</p></section>` };
 }
 
 /** @param {{tenant: string, name: string}} database @param {string} part one of {@link PARTS} */

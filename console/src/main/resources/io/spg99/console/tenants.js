@@ -6,7 +6,7 @@ import { get, post, remove } from './api.js';
 import { askByName } from './confirming.js';
 import { moment } from './format.js';
 import * as live from './live.js';
-import { holder, may } from './rights.js';
+import { holder, may, seesPasswords } from './rights.js';
 import { ask, attempt, byKey, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
@@ -104,10 +104,8 @@ export class TenantsPage {
       <td class="actions">
         ${tenant.state === 'deleting'
           ? t('s_deleting')
-          : html`${may('can_create_db')
-              ? html`<button class="quiet small" @click=${() => attempt(() => this.show(tenant))}>${t('credentials')}</button>
-                  <button class="quiet small" @click=${() => this.rotate(tenant)}>${t('rotate')}</button>`
-              : nothing}
+          : html`${seesPasswords() ? html`<button class="quiet small" @click=${() => attempt(() => this.show(tenant))}>${t('credentials')}</button>` : nothing}
+            ${seesPasswords() && may('can_create_db') ? html`<button class="quiet small" @click=${() => this.rotate(tenant)}>${t('rotate')}</button>` : nothing}
             ${may('can_delete') ? html`<button class="quiet small bad" @click=${() => attempt(() => this.delete(tenant))}>${t('delete')}</button>` : nothing}`}
       </td>
     </tr>`;
@@ -123,7 +121,9 @@ export class TenantsPage {
       work: async (form) => {
         const made = await post('/v2/tenants', { name: form.get('name') });
         this.load();
-        showCredentials(made.name, made);
+        if (made.pg_password) {
+          showCredentials(made.name, made);
+        }
       },
     });
   }

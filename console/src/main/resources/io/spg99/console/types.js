@@ -116,7 +116,7 @@
 
 /** @typedef {{name: string, plugin: string, active: boolean, lag_bytes: number, retained_bytes: number, warning: string | null}} Slot */
 
-/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string, ca_certificate?: string, ca_file?: string}} DatabaseCredentials  a branch's own, otherwise the tenant's */
+/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string, ca_certificate?: string, ca_file?: string, login?: {sql: string, expires_at: string}}} DatabaseCredentials  a branch's own, the tenant's, or a login that ends */
 
 /**
  * @typedef {object} Key
@@ -129,6 +129,9 @@
  * @property {string} created_at
  * @property {string | null} expires_at
  * @property {string | null} last_used_at
+ * @property {string | null} [sql] the SQL access of a limited key
+ * @property {boolean} [lasting]
+ * @property {string} [person] of a sign-in, whose grant is the key's name
  * @property {string} [secret]
  */
 

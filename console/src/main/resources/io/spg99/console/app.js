@@ -10,7 +10,7 @@ import * as live from './live.js';
 import { loginView } from './login.js';
 import { noticeView } from './notice.js';
 import { loadProfiles } from './profiles.js';
-import { forgetSession, holder, maySee, setHolder } from './rights.js';
+import { forgetSession, holder, maySee, platform, setHolder } from './rights.js';
 import { attempt, failedView, messagesView, onUpdate, retryFailed, update, why } from './ui.js';
 import { language, switchLanguage, t } from './words.js';
 
@@ -21,6 +21,7 @@ const MENU = [
   { name: 'databases', icon: 'M4 6c0-1.7 3.6-3 8-3s8 1.3 8 3-3.6 3-8 3-8-1.3-8-3zm0 0v12c0 1.7 3.6 3 8 3s8-1.3 8-3V6M4 12c0 1.7 3.6 3 8 3s8-1.3 8-3' },
   { name: 'tenants', icon: 'M16 20v-2a4 4 0 0 0-4-4H6a4 4 0 0 0-4 4v2M9 10a4 4 0 1 0 0-8 4 4 0 0 0 0 8zm13 10v-2a4 4 0 0 0-3-3.9M16 2.1a4 4 0 0 1 0 7.8' },
   { name: 'keys', icon: 'M15 7a2 2 0 0 1 2 2m4 0a6 6 0 0 1-7.7 5.7L11 17H9v2H7v2H3v-3.6l6.3-6.3A6 6 0 1 1 21 9z' },
+  { name: 'people', icon: 'M12 12a4 4 0 1 0 0-8 4 4 0 0 0 0 8zm-7 9v-1a5 5 0 0 1 5-5h4a5 5 0 0 1 5 5v1' },
   { name: 'usage', icon: 'M4 20V10m5 10V4m5 16v-7m5 7V8' },
   { name: 'cluster', icon: 'M9 3h6v5H9zM2 16h6v5H2zM16 16h6v5h-6zM12 8v4M5 16v-4h14v4' },
   { name: 'page_reads', icon: 'M3 5h18v6H3zM3 13h18v6H3zM7 8h.01M7 16h.01' },
@@ -63,6 +64,10 @@ function pageFor() {
       return new LaterPage(async () => new (await import('./deleted.js')).DeletedPage());
     case 'keys':
       return new LaterPage(async () => new (await import('./keys.js')).KeysPage());
+    case 'people':
+      return new LaterPage(async () => new (await import('./people.js')).PeoplePage());
+    case 'confirm-login':
+      return new LaterPage(async () => new (await import('./confirm-login.js')).ConfirmLoginPage(tenant ?? ''));
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
     case 'cluster':
@@ -72,7 +77,7 @@ function pageFor() {
     case 'activity':
       return new LaterPage(async () => new (await import('./activity.js')).ActivityPage());
     case 'audit':
-      return new LaterPage(async () => new (await withStyle('audit.css', import('./audit.js'))).AuditPage());
+      return new LaterPage(async () => new (await withStyle('audit.css', import('./audit.js'))).AuditPage(query));
     default:
       return tenant && name ? new DatabasePage(tenant, name, part, query) : new DatabasesPage(query);
   }
@@ -111,18 +116,54 @@ async function begin() {
       loginProblem = t('login_used');
     });
   }
+  const answer = new URLSearchParams(location.search);
+  if (answer.has('code') || answer.has('error')) {
+    await withProvider(({ returnFromProvider }) => returnFromProvider(answer, begin));
+  }
+  const offered = loadOfferedProviders();
   try {
     setHolder(await get('/v2/keys/current'));
     loginProblem = '';
     session = 'in';
     live.start();
     loadProfiles();
+    loadHasSignIns();
     openPage();
   } catch (error) {
+    await offered;
     session = isRefused(error) ? 'out' : 'unknown';
     sessionProblem = error;
   }
   update();
+}
+
+/** A node of an older release has no sign-ins, and a refusal here must not end the session. */
+async function loadOfferedProviders() {
+  const found = await fetch('/v2/sign-ins/providers').then((response) => response.json()).catch(() => ({}));
+  platform.providers = found.providers ?? [];
+  update();
+}
+
+async function loadHasSignIns() {
+  const found = maySee('keys') ? await get('/v2/providers').catch(() => undefined) : undefined;
+  platform.hasSignIns = !!holder().person || found?.items.length > 0;
+  update();
+}
+
+/** @param {(module: typeof import('./sign-in.js')) => Promise<void>} step of a sign-in */
+async function withProvider(step) {
+  loginProblem = '';
+  try {
+    await step(await import('./sign-in.js'));
+  } catch (error) {
+    loginProblem = error instanceof ApiError && error.status ? t('sign_in_failed', { why: error.message }) : why(error);
+  }
+  update();
+}
+
+/** @param {string} provider */
+function signIn(provider) {
+  return withProvider(({ goToProvider }) => goToProvider(provider));
 }
 
 /** @param {string} key */
@@ -151,6 +192,14 @@ function leave() {
   update();
 }
 
+/** The first refusal only shows that nobody is logged in, and begin() handles it. */
+function onSessionEnded() {
+  if (session === 'in') {
+    loginProblem = holder().person ? t('session_ended') : '';
+    leave();
+  }
+}
+
 function applyTheme() {
   document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? THEMES[0];
 }
@@ -174,6 +223,7 @@ function menuEntry() {
 
 function menuView() {
   const here = menuEntry();
+  const { person, name: keyName } = holder();
   return html`<nav aria-label="SPG99">
     <a class="brand" href="#/databases"><img src="/console/icon.svg" alt="" width="26" height="26" />SPG99</a>
     <div class="pages">
@@ -184,7 +234,7 @@ function menuView() {
     </div>
     <div class="session">
       <button class="quiet find" @click=${openFinder}><span>${t('search')}</span><kbd>Ctrl K</kbd></button>
-      <p title=${t('api_key')}>${holder().name}</p>
+      ${person ? html`<p class="person" title=${person}><b>${person}</b> ${keyName}</p>` : html`<p title=${t('api_key')}>${keyName}</p>`}
       <div class="tools">
         <button class="quiet small" title=${t('theme')} aria-label=${t('theme')} @click=${nextTheme}>◐</button>
         <button class="quiet small" lang=${language === 'en' ? 'ru' : 'en'} @click=${changeLanguage}>${t('language')}</button>
@@ -219,7 +269,7 @@ function view() {
     return sessionProblem ? html`<main class="login">${noticeView(false)}${failedView(sessionProblem, begin)}</main>` : nothing;
   }
   if (session === 'out') {
-    return html`${loginView(login, loginProblem)}${messagesView()}`;
+    return html`${loginView(login, signIn, loginProblem)}${messagesView()}`;
   }
   return html`<a class="skip" href="#main" @click=${toContent}>${t('skip')}</a>${menuView()}
     <main id="main" tabindex="-1" class=${isLost() ? 'stale' : ''}>
@@ -296,7 +346,7 @@ function onContact(hasReturned) {
 
 onUpdate(draw);
 onContactChange(onContact);
-onLoggedOut(leave);
+onLoggedOut(onSessionEnded);
 applyTheme();
 document.querySelector('noscript')?.remove();
 window.addEventListener('hashchange', openPage);

@@ -17,7 +17,7 @@ import './words-operations.js';
 
 /** @typedef {import('./types.js').Database} Database */
 /** @typedef {import('./moments.js').Moment} Moment */
-/** @typedef {Database & {dsn: string, losses?: import('./types.js').Loss[]}} Branch */
+/** @typedef {Database & {dsn?: string, losses?: import('./types.js').Loss[]}} Branch */
 
 /** The choices for a new branch's life, as the API takes them. */
 const LIVES = ['1h', '24h', '7d', '30d'];

@@ -3,7 +3,8 @@
 import { html, nothing } from 'lit-html';
 import { get, post, remove } from './api.js';
 import { ago, moment } from './format.js';
-import { holder, mayManageKeys, PERMISSIONS } from './rights.js';
+import { limitsText, permissionsText, RightsFields, scopeText } from './key-rights.js';
+import { holder, mayCreateKeys, mayRevokeKeys } from './rights.js';
 import { ask, byKey, copyButton, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
@@ -39,7 +40,7 @@ export class KeysPage {
   view() {
     return html`<header class="title">
         <h1>${t('keys')}</h1>
-        ${mayManageKeys() ? html`<button class="primary" @click=${() => this.create()}>${t('create_key')}</button>` : nothing}
+        ${mayCreateKeys() ? html`<button class="primary" @click=${() => this.create()}>${t('create_key')}</button>` : nothing}
       </header>
       ${this.found
         ? html`<table class="list">
@@ -60,20 +61,14 @@ export class KeysPage {
 
   /** @param {Key} key */
   rowView(key) {
-    const permissions =
-      key.permissions.length === 0
-        ? t('only_looks')
-        : key.permissions.length === PERMISSIONS.length
-          ? t('everything')
-          : key.permissions.map((permission) => t(permission)).join(', ');
     return html`<tr>
-      <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing}</td>
-      <td>${key.database ? t('branches_of', key) : (key.tenant ?? t(`sc_${key.scope}`))}</td>
-      <td data-name=${t('permissions')}>${key.database ? t('own_branches') : permissions}</td>
+      <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing} <small class="line">${key.person}</small></td>
+      <td>${scopeText(key)}</td>
+      <td data-name=${t('permissions')}>${permissionsText(key)} <small class="line">${limitsText(key)}</small></td>
       <td class="wide" title=${moment(key.last_used_at)}>${ago(key.last_used_at)}</td>
       <td data-name=${t('expires')}>${key.expires_at ? moment(key.expires_at) : '∞'}</td>
       <td class="actions">
-        ${mayManageKeys() && key.id !== holder().id
+        ${mayRevokeKeys() && key.id !== holder().id
           ? html`<button class="quiet small bad" aria-label="${t('revoke')}: ${key.name}" @click=${() => this.revoke(key)}>${t('revoke')}</button>`
           : nothing}
       </td>
@@ -81,41 +76,18 @@ export class KeysPage {
   }
 
   async create() {
-    /** @type {{items: {name: string}[]}} */
-    const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
-    const scopes = ['account', 'tenant', 'branches', ...(holder().scope === 'global' ? ['global'] : [])];
-    let scope = 'account';
+    const rights = await RightsFields.load(false);
     ask({
       title: t('create_key'),
       action: t('create'),
       view: () => html`<label>${t('name')}<input name="name" required maxlength="200" autocomplete="off" autofocus /><small>${t('key_name_hint')}</small></label>
-        <label
-          >${t('scope')}<select name="scope" @input=${(/** @type {Event} */ event) => (scope = /** @type {HTMLSelectElement} */ (event.target).value)}>
-            ${scopes.map((word) => html`<option value=${word}>${t(`sc_${word}`)}</option>`)}
-          </select></label
-        >
-        ${scope === 'tenant' || scope === 'branches'
-          ? html`<label>${t('tenant')}<select name="tenant">${tenants.items.map(({ name }) => html`<option>${name}</option>`)}</select></label>`
-          : nothing}
-        ${scope === 'branches'
-          ? html`<label>${t('key_parent')}<input name="database" required autocomplete="off" spellcheck="false" /><small>${t('key_parent_hint')}</small></label>`
-          : html`<fieldset>
-                <legend>${t('permissions')}</legend>
-                ${byKey(
-                  PERMISSIONS.filter((permission) => scope !== 'tenant' || permission !== 'can_create_tenant'),
-                  (permission) => permission,
-                  (permission) => html`<label class="check"><input type="checkbox" name="permissions" value=${permission} />${t(permission)}</label>`,
-                )}
-              </fieldset>`}
+        ${rights.view()}
         <label>${t('expires')}<input name="expires_at" type="datetime-local" /><small>${t('expires_hint')}</small></label>`,
       work: async (form) => {
         const until = form.get('expires_at');
         const made = await post('/v2/keys', {
           name: form.get('name'),
-          scope: form.get('scope'),
-          tenant: form.get('tenant') ?? undefined,
-          database: form.get('database') ?? undefined,
-          permissions: form.getAll('permissions'),
+          ...rights.values(form),
           expires_at: until ? new Date(String(until)).toISOString() : undefined,
         });
         this.load();
@@ -134,7 +106,7 @@ export class KeysPage {
       title: t('revoke_key', key),
       action: t('revoke'),
       dangerous: true,
-      view: () => html`<p>${t('revoke_hint')} ${t(key.database ? 'revoke_branches' : 'revoke_sessions')}</p>`,
+      view: () => html`<p>${t('revoke_hint')} ${t(key.database ? 'revoke_branches' : 'revoke_sessions')} ${t('revoke_logins')}</p>`,
       work: async () => {
         await remove(`/v2/keys/${key.id}`);
         say(t('revoked', key));

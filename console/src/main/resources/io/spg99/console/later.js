@@ -73,6 +73,10 @@ export class LaterPage {
     this.page?.close();
   }
 
+  title() {
+    return this.page?.title?.();
+  }
+
   search() {
     this.page?.search?.();
   }

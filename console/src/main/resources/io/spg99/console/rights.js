@@ -52,7 +52,7 @@ export const seesPasswords = () => isOwner() && key.lasting !== false;
 /** @param {string} page its name in the menu */
 export function maySee(page) {
   if (page === 'people') {
-    return platform.hasSignIns && key.scope === 'global';
+    return platform.hasSignIns && key.scope !== 'tenant';
   }
   return key.scope !== 'tenant' || !['keys', 'cluster', 'page_reads'].includes(page);
 }
@@ -68,4 +68,8 @@ export function mayRevokeKeys() {
 /** A new key would outlive a limited one. */
 export function mayCreateKeys() {
   return mayRevokeKeys() && seesPasswords();
+}
+
+export function mayChangeGrants() {
+  return mayCreateKeys() && key.scope === 'global';
 }

@@ -135,6 +135,10 @@
  * @property {string} [secret]
  */
 
+/** @typedef {Pick<Key, 'scope' | 'tenant' | 'database' | 'permissions' | 'sql' | 'lasting'>} Rights */
+
+/** @typedef {Rights & {name: string, provider: string, claims: Record<string, string>, key_lifetime: string}} Grant */
+
 /** @typedef {{database: string, at: string | null, at_lsn: string | null}} Source */
 
 /**
@@ -419,7 +423,7 @@
  * @property {() => void} open
  * @property {() => void} close
  * @property {() => unknown} view  its template, as it is now
- * @property {() => string} [title]  without one, the browser's tab has the page's name in the menu
+ * @property {() => string | undefined} [title]  without one, the browser's tab has the page's name in the menu
  * @property {() => void} [search]  puts the cursor where one searches
  * @property {() => void} [refresh]  a tab is told that its database was loaded again
  */

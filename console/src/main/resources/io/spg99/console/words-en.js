@@ -13,6 +13,7 @@ export default {
   login_wrong: 'This key is not valid. Copy the whole key, including spg99_.',
   login_used: 'This link has been used or has expired. Log in with an API key.',
   sign_in_with: 'Sign in with {name}',
+  sign_in_failed: 'The sign-in failed: {why}',
   or_key: 'or use an API key',
   session_ended: 'Your session has ended.',
   api_key: 'API key',

@@ -13,6 +13,7 @@ export default {
   login_wrong: 'Ключ не подходит. Скопируйте его целиком, вместе с spg99_ в начале.',
   login_used: 'Ссылка уже использована или устарела. Войдите по ключу API.',
   sign_in_with: 'Войти через {name}',
+  sign_in_failed: 'Войти не удалось: {why}',
   or_key: 'или с ключом API',
   session_ended: 'Ваш сеанс закончился.',
   api_key: 'Ключ API',

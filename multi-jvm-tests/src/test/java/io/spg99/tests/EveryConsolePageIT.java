@@ -9,13 +9,8 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.awaitility.Awaitility;
@@ -75,8 +70,8 @@ class EveryConsolePageIT {
 
     private final DevProcess dev;
     private final ScratchDatabases databases;
-    private final List<String> faults = new ArrayList<>();
     private Browser browser;
+    private PageChecks checks;
 
     EveryConsolePageIT(DevProcess dev) {
         this.dev = dev;
@@ -98,8 +93,8 @@ class EveryConsolePageIT {
 
     @BeforeEach
     void logIn() throws IOException {
-        faults.clear();
-        resize(1280);
+        checks = new PageChecks(browser);
+        checks.resize(1280);
         browser.open("about:blank");
         browser.open(dev.get("api_url")
                 + dev.api()
@@ -108,17 +103,12 @@ class EveryConsolePageIT {
                         .path("path")
                         .asText());
         browser.see("h1", "Databases");
-        for (String name : List.of("/axe.min.js", "/console/page-checks.js")) {
-            try (InputStream script = Objects.requireNonNull(getClass().getResourceAsStream(name))) {
-                browser.run(new String(script.readAllBytes(), StandardCharsets.UTF_8));
-            }
-        }
+        checks.install();
     }
 
     @AfterEach
     void noPageHasAFault() {
-        faults.addAll(browser.complaints());
-        assertEquals("", String.join("\n", faults));
+        checks.assertNoFaults(browser.complaints());
     }
 
     @AfterAll
@@ -129,60 +119,8 @@ class EveryConsolePageIT {
         databases.close();
     }
 
-    private void resize(int width) {
-        browser.command(
-                "Emulation.setDeviceMetricsOverride",
-                Map.of("width", width, "height", 768, "deviceScaleFactor", 1, "mobile", false));
-    }
-
     private void open(String address) {
         browser.run("location.hash = arguments[0]", address);
-    }
-
-    private void note(String where, String check) {
-        browser.run("return pageChecks." + check).forEach(fault -> faults.add(where + ": " + fault.asText()));
-    }
-
-    private void checkKeyboard(String where) {
-        browser.run("pageChecks.expectAllControls()");
-        // The focus also stops at areas that scroll, and outside the page. So the first round may not be enough.
-        for (int round = 0, left;
-                round < 4
-                        && (left = browser.run("return pageChecks.controlsLeft()")
-                                        .asInt())
-                                > 0;
-                round++) {
-            browser.press(Browser.TAB.repeat(left + 2 + 10 * round * round));
-        }
-        note(where, "keyboardFaults()");
-    }
-
-    /** Only the colours differ between the themes, so the other rules run once for each width. */
-    private void checkLooks(String where) {
-        browser.prefer("light");
-        note(where + ", light", "axe([])");
-        note(where, "overflow()");
-        browser.prefer("dark");
-        note(where + ", dark", "axe(['color-contrast', 'link-in-text-block'])");
-        resize(390);
-        note(where + ", dark on a phone", "axe([])");
-        note(where + ", on a phone", "overflow()");
-        resize(1280);
-    }
-
-    private void checkWidthsInRussian(String where) {
-        switchLanguageTo("ru");
-        for (int width : List.of(390, 721, 800, 1081)) {
-            resize(width);
-            note(where + ", in Russian at " + width, "overflow()");
-        }
-        resize(1280);
-        switchLanguageTo("en");
-    }
-
-    private void switchLanguageTo(String language) {
-        browser.run("document.querySelector('nav button[lang]').click()");
-        browser.see("html[lang=" + language + "]", "");
     }
 
     @Test
@@ -195,9 +133,9 @@ class EveryConsolePageIT {
                             page.title() + " · SPG99",
                             browser.run("return document.title").asText()));
             browser.see("main :is(" + page.content() + ")", "");
-            checkKeyboard(page.address());
-            checkLooks(page.address());
-            checkWidthsInRussian(page.address());
+            checks.keyboard(page.address());
+            checks.looks(page.address());
+            checks.widthsInRussian(page.address());
             browser.run("return [...document.querySelectorAll('nav a, .tabs a, .subtabs a')].map(link => link.hash)")
                     .forEach(hash -> linked.add(hash.asText().replace("_trial", "")));
         }
@@ -216,15 +154,16 @@ class EveryConsolePageIT {
         browser.click("button", "Log out");
         browser.see("input[name=key]", "");
         assertEquals("Log in · SPG99", browser.run("return document.title").asText());
-        checkKeyboard("the login");
-        checkLooks("the login");
+        assertEquals("Log in", browser.run("return [...document.querySelectorAll('button')].map(one => one.textContent).join()").asText(), "there is no provider");
+        checks.keyboard("the login");
+        checks.looks("the login");
     }
 
     private void checkDialog(String button) {
         browser.click("button", button);
         browser.see("dialog :is(input, a)", "");
-        checkKeyboard(button);
-        checkLooks(button);
+        checks.keyboard(button);
+        checks.looks(button);
         // The window itself may have the focus after the last Tab.
         browser.run("document.querySelector('dialog :is(input, a)').focus()");
         browser.press(Browser.ESCAPE);
@@ -258,7 +197,7 @@ class EveryConsolePageIT {
         tabTo("input[name=standby]", "");
         browser.press(" ");
         browser.see(".settings footer", "Standby: off → on");
-        checkLooks("the changes of a form");
+        checks.looks("the changes of a form");
         tabTo(".settings footer button", "Save");
         browser.press(Browser.ENTER);
         browser.see(".settings:not(:has(footer)) [name=standby]:focus", "");
@@ -295,7 +234,7 @@ class EveryConsolePageIT {
                             .asBoolean(),
                     css);
         }
-        checkLooks("a failed job");
+        checks.looks("a failed job");
         assertEquals(
                 "stopped",
                 dev.api().database("demo", "console_job").path("state").asText());
@@ -316,7 +255,7 @@ class EveryConsolePageIT {
 
     @Test
     void givenAPhone_whenAStatementHasRun_thenTheButtonsAndTheResultComeBeforeTheHistory() {
-        resize(390);
+        checks.resize(390);
         open(SHOP + "/sql");
         browser.see(".CodeMirror", "");
         browser.run("document.querySelector('.CodeMirror').CodeMirror.setValue('SELECT 6 * 7')");
@@ -329,7 +268,7 @@ class EveryConsolePageIT {
 
     @Test
     void givenAPhone_whenTheKeysAreListed_thenTheirPermissionsAndExpiryAreVisible() {
-        resize(390);
+        checks.resize(390);
         open("#/keys");
         browser.see(".list .name", "bootstrap");
         assertEquals("Permissions,Valid until", browser.run("""
@@ -344,6 +283,6 @@ class EveryConsolePageIT {
         browser.see(".comparison input[value=console_shop]", "");
         browser.click(".comparison button", "Compare");
         browser.see(".comparison .added", "price numeric");
-        checkLooks("a diff");
+        checks.looks("a diff");
     }
 }

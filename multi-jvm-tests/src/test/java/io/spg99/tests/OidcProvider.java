@@ -58,6 +58,12 @@ public final class OidcProvider implements AutoCloseable {
         return secretFile;
     }
 
+    /** Returns the options of {@code dev} that make this its provider for people. */
+    public List<String> settings(String name) {
+        String prefix = "-Dspg99.sign-in.providers." + name;
+        return List.of(prefix + ".issuer=" + issuer(), prefix + ".client-id=" + CLIENT_ID, prefix + ".client-secret-file=" + secretFile);
+    }
+
     /** Adds or changes a person, whose subject is {@code name} and whose verified address is {@code name@example.com}. */
     public void person(String name, String... groups) throws IOException {
         person(name, Map.of("email", name + "@example.com", "email_verified", true, "groups", List.of(groups)));

@@ -137,6 +137,16 @@ public final class Browser implements AutoCloseable {
         return call("POST", session + "/execute/sync", Map.of("script", script, "args", List.of(arguments)));
     }
 
+    /** Returns the cookies of the open page, also those that its scripts cannot read. */
+    public JsonNode cookies() {
+        return call("GET", session + "/cookie", Map.of());
+    }
+
+    /** Gives the open page cookies that {@link #cookies} has returned. */
+    public void restore(JsonNode cookies) {
+        cookies.forEach(cookie -> call("POST", session + "/cookie", Map.of("cookie", cookie)));
+    }
+
     /** @param scheme {@code light} or {@code dark} */
     public void prefer(String scheme) {
         command(

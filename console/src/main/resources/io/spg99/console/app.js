@@ -10,7 +10,7 @@ import * as live from './live.js';
 import { loginView } from './login.js';
 import { noticeView } from './notice.js';
 import { loadProfiles } from './profiles.js';
-import { forgetSession, holder, maySee, platform, setHolder } from './rights.js';
+import { forgetSession, holder, maySee, onlyConfirms, platform, setHolder } from './rights.js';
 import { attempt, failedView, messagesView, onUpdate, retryFailed, update, why } from './ui.js';
 import { language, switchLanguage, t } from './words.js';
 
@@ -57,7 +57,7 @@ function address() {
 function pageFor() {
   const [path, query] = address();
   const [first, tenant, name, part] = path.split('/').map(decodeURIComponent);
-  switch (first) {
+  switch (onlyConfirms() ? 'confirm-login' : first) {
     case 'tenants':
       return new LaterPage(async () => new (await import('./tenants.js')).TenantsPage());
     case 'deleted':
@@ -67,7 +67,7 @@ function pageFor() {
     case 'people':
       return new LaterPage(async () => new (await import('./people.js')).PeoplePage());
     case 'confirm-login':
-      return new LaterPage(async () => new (await import('./confirm-login.js')).ConfirmLoginPage(tenant ?? ''));
+      return new LaterPage(async () => new (await import('./confirm-login.js')).ConfirmLoginPage(first === 'confirm-login' ? tenant : undefined));
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
     case 'cluster':
@@ -125,9 +125,11 @@ async function begin() {
     setHolder(await get('/v2/keys/current'));
     loginProblem = '';
     session = 'in';
-    live.start();
-    loadProfiles();
-    loadHasSignIns();
+    if (!onlyConfirms()) {
+      live.start();
+      loadProfiles();
+      loadHasSignIns();
+    }
     openPage();
   } catch (error) {
     await offered;
@@ -233,7 +235,7 @@ function menuView() {
       )}
     </div>
     <div class="session">
-      <button class="quiet find" @click=${openFinder}><span>${t('search')}</span><kbd>Ctrl K</kbd></button>
+      ${onlyConfirms() ? nothing : html`<button class="quiet find" @click=${openFinder}><span>${t('search')}</span><kbd>Ctrl K</kbd></button>`}
       ${person ? html`<p class="person" title=${person}><b>${person}</b> ${keyName}</p>` : html`<p title=${t('api_key')}>${keyName}</p>`}
       <div class="tools">
         <button class="quiet small" title=${t('theme')} aria-label=${t('theme')} @click=${nextTheme}>◐</button>
@@ -322,7 +324,7 @@ function draw() {
 /** @param {KeyboardEvent} event */
 function onKey(event) {
   const writes = event.target instanceof HTMLElement && event.target.matches('input, textarea, select');
-  if (session !== 'in' || document.querySelector('dialog[open]')) {
+  if (session !== 'in' || onlyConfirms() || document.querySelector('dialog[open]')) {
     return;
   }
   if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {

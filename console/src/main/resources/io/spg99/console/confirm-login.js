@@ -4,13 +4,13 @@ import { html, nothing } from 'lit-html';
 import { post, remove, serverTime } from './api.js';
 import { moment } from './format.js';
 import { rightsText } from './key-rights.js';
-import { holder, platform } from './rights.js';
+import { holder, onlyConfirms, platform } from './rights.js';
 import { goToProvider } from './sign-in.js';
 import { attempt, byKey, copyButton, update } from './ui.js';
 import { t } from './words.js';
 
 export class ConfirmLoginPage {
-  /** @param {string} challenge the hash of the command's secret */
+  /** @param {string} [challenge] the hash of the command's secret; without it, the page shows the command */
   constructor(challenge) {
     this.challenge = challenge;
     /** @type {{code: string, expires_at: string} | undefined} */
@@ -44,12 +44,16 @@ export class ConfirmLoginPage {
 
   personView() {
     const key = holder();
-    const issued = this.issued && Date.parse(this.issued.expires_at) > serverTime() ? this.issued : undefined;
     return html`<dl class="facts">
         <dt>${t('person')}</dt><dd>${key.person}</dd>
         <dt>${t('grant')}</dt><dd>${key.name} <small>${rightsText(key)}</small></dd>
       </dl>
-      <p class="warning">${t('confirm_warning')}</p>
+      ${this.challenge ? this.codeView() : commandView()}`;
+  }
+
+  codeView() {
+    const issued = this.issued && Date.parse(this.issued.expires_at) > serverTime() ? this.issued : undefined;
+    return html`<p class="warning">${t('confirm_warning')}</p>
       ${
         issued
           ? html`<p role="status">${t('confirm_paste', { moment: moment(issued.expires_at) })}</p>
@@ -66,4 +70,10 @@ export class ConfirmLoginPage {
     return html`<p>${t(providers.length > 0 ? 'confirm_needs_person' : 'no_providers')}</p>
       ${providers.length > 0 ? html`<div class="chips">${byKey(providers, ({ name }) => name, buttonView)}</div>` : nothing}`;
   }
+}
+
+function commandView() {
+  const command = `spg99 login ${location.origin} --sso`;
+  return html`<p>${t(onlyConfirms() ? 'grant_for_commands' : 'confirm_run')}</p>
+    <div class="code"><pre tabindex="0">${command}</pre>${copyButton(command)}</div>`;
 }

@@ -7,7 +7,7 @@ import { askToCreateGrant, askToDeleteGrant, claimsView } from './grants.js';
 import { limitsText, permissionsText, scopeText } from './key-rights.js';
 import { PagedList } from './paged-list.js';
 import { poll } from './polling.js';
-import { holder, mayChangeGrants, mayRevokeKeys } from './rights.js';
+import { holder, mayCreateKeys, mayDeleteGrants, mayRevokeKeys } from './rights.js';
 import { ask, attempt, listView, say } from './ui.js';
 import { t } from './words.js';
 import './words-sign-in.js';
@@ -52,7 +52,7 @@ export class PeoplePage {
     const create = () => attempt(() => askToCreateGrant(() => this.load()));
     return html`<header class="title">
         <h1>${t('people')}</h1>
-        ${mayChangeGrants() ? html`<button class="primary" @click=${create}>${t('create_grant')}</button>` : nothing}
+        ${mayDeleteGrants() && mayCreateKeys() ? html`<button class="primary" @click=${create}>${t('create_grant')}</button>` : nothing}
       </header>
       <section class="access people">
         <h2>${t('signed_in_now')}</h2>
@@ -126,7 +126,7 @@ export class PeoplePage {
       scopeText(grant),
       html`${permissionsText(grant)} <small>${limitsText(grant)}</small>`,
       duration(grant.key_lifetime),
-      mayChangeGrants() ? html`<button class="quiet small bad" aria-label="${t('delete')}: ${grant.name}" @click=${askToDelete}>${t('delete')}</button>` : nothing,
+      mayDeleteGrants() ? html`<button class="quiet small bad" aria-label="${t('delete')}: ${grant.name}" @click=${askToDelete}>${t('delete')}</button>` : nothing,
     ];
   }
 }

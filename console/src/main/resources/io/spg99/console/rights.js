@@ -49,8 +49,14 @@ export const isOwner = () => sqlAccess() === 'owner';
 
 export const seesPasswords = () => isOwner() && key.lasting !== false;
 
+/** A grant for branches opens no page. Its session only confirms a login of the command line. */
+export const onlyConfirms = () => key.scope === 'branches';
+
 /** @param {string} page its name in the menu */
 export function maySee(page) {
+  if (onlyConfirms()) {
+    return false;
+  }
   if (page === 'people') {
     return platform.hasSignIns && key.scope !== 'tenant';
   }
@@ -70,6 +76,6 @@ export function mayCreateKeys() {
   return mayRevokeKeys() && seesPasswords();
 }
 
-export function mayChangeGrants() {
-  return mayCreateKeys() && key.scope === 'global';
+export function mayDeleteGrants() {
+  return mayRevokeKeys() && key.scope === 'global';
 }

@@ -269,6 +269,8 @@ export default {
   o_repairDatabase: 'repaired',
   o_rotateDatabaseCredentials: 'gave a new password to',
   o_cancelQuery: 'cancelled a query in',
+  o_createLogin: 'created a temporary login for',
+  o_revokeLogin: 'revoked a temporary login of',
   o_endClient: 'ended a session in',
   o_requireScript: 'set the required script of',
   o_removeRequiredScript: 'removed the required script of',

@@ -269,6 +269,8 @@ export default {
   o_repairDatabase: '— исправлена база',
   o_rotateDatabaseCredentials: '— новый пароль для',
   o_cancelQuery: '— отменён запрос в',
+  o_createLogin: '— создан временный логин для',
+  o_revokeLogin: '— отозван временный логин в',
   o_endClient: '— завершён сеанс в',
   o_requireScript: '— задан обязательный скрипт',
   o_removeRequiredScript: '— убран обязательный скрипт',

@@ -352,6 +352,9 @@ class ConsoleSignInIT {
         checks.widthsInRussian("the confirmation");
         login.confirmIn(browser);
         check("the code");
+        open("#/databases");
+        browser.see(".confirm", "works only on the command line");
+        assertFalse(browser.shows("nav .pages a", ""));
 
         cli.run("--profile", "work", "db", "branch", "demo/shop", "typed").good();
         Cli.Outcome parent = cli.run("--profile", "work", "dsn", "demo/shop");

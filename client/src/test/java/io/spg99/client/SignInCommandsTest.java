@@ -36,7 +36,10 @@ class SignInCommandsTest {
     @BeforeEach
     void start() throws IOException {
         platform = new FakePlatform();
-        answer(SIGN_INS, 201, "{'api_key': '" + FakePlatform.KEY + "', 'name': 'dev', 'person': 'developer@example.com'}");
+        answer(
+                SIGN_INS,
+                201,
+                "{'api_key': '" + FakePlatform.KEY + "', 'name': 'dev', 'person': 'developer@example.com'}");
         answer(SIGN_INS + "/providers", 200, "{'providers': [{'name': 'company'}]}");
     }
 
@@ -54,7 +57,8 @@ class SignInCommandsTest {
         environment.put("HOME", home.toString());
         environment.put("SPG99_NODE_DATA", home.toString());
         Outcome outcome = FakePlatform.run(environment, home, input, words);
-        assertFalse(outcome.toString().contains(TOKEN) || outcome.toString().contains(FakePlatform.KEY), outcome::toString);
+        assertFalse(
+                outcome.toString().contains(TOKEN) || outcome.toString().contains(FakePlatform.KEY), outcome::toString);
         return outcome;
     }
 
@@ -75,8 +79,10 @@ class SignInCommandsTest {
         Files.writeString(home.resolve("token"), TOKEN + "\r\n");
         answer("/github", 200, "{'value': '" + TOKEN + "'}");
         Map<String, String> gitHub = Map.of(
-                "ACTIONS_ID_TOKEN_REQUEST_URL", platform.url() + "/github?api-version=2.0",
-                "ACTIONS_ID_TOKEN_REQUEST_TOKEN", "runner");
+                "ACTIONS_ID_TOKEN_REQUEST_URL",
+                platform.url() + "/github?api-version=2.0",
+                "ACTIONS_ID_TOKEN_REQUEST_TOKEN",
+                "runner");
 
         for (Map<String, String> source :
                 List.of(Map.of("SPG99_ID_TOKEN_FILE", "token"), Map.of("SPG99_ID_TOKEN", TOKEN), gitHub)) {
@@ -85,7 +91,9 @@ class SignInCommandsTest {
             assertEquals(List.of(Json.object().with("grant", "ci").with("id_token", TOKEN)), platform.bodies);
         }
 
-        assertTrue(platform.reads.contains("/github?api-version=2.0&audience=" + platform.url()), platform.reads::toString);
+        assertTrue(
+                platform.reads.contains("/github?api-version=2.0&audience=" + platform.url()),
+                platform.reads::toString);
         answer("/github", 403, "{}");
         assertEnds(Failure.FAILED, "GitHub has given the job no token", job(gitHub));
     }
@@ -99,7 +107,10 @@ class SignInCommandsTest {
         assertEquals(List.of(), platform.changes);
 
         answer(SIGN_INS, 401, "{'error': 'Unauthorized', 'message': 'the token has expired'}");
-        assertEnds(Failure.NOT_ALLOWED, "refused the sign-in: the token has expired", job(Map.of("SPG99_ID_TOKEN", TOKEN)));
+        assertEnds(
+                Failure.NOT_ALLOWED,
+                "refused the sign-in: the token has expired",
+                job(Map.of("SPG99_ID_TOKEN", TOKEN)));
     }
 
     @Test
@@ -107,7 +118,8 @@ class SignInCommandsTest {
         Outcome login = run(Map.of(), "0123-4567\r\n", "login", platform.url(), "--sso", "--grant", "dev");
 
         Json sent = platform.bodies.getFirst();
-        byte[] hash = MessageDigest.getInstance("SHA-256").digest(sent.text("secret").getBytes(StandardCharsets.UTF_8));
+        byte[] hash =
+                MessageDigest.getInstance("SHA-256").digest(sent.text("secret").getBytes(StandardCharsets.UTF_8));
         assertEnds(0, platform.url() + "/#/confirm-login/" + HexFormat.of().formatHex(hash) + "\n", login);
         assertFalse(login.toString().contains(sent.text("secret")), login::toString);
         assertEquals("0123-4567 dev", sent.text("code") + " " + sent.text("grant"));
@@ -174,7 +186,8 @@ class SignInCommandsTest {
             """)
     void anInvalidGrantInAFileIsRefusedWithItsLine(String fields, String message) {
         byte[] file = ("grants:\n  dev: {" + fields + "}").getBytes(StandardCharsets.UTF_8);
-        String refusal = String.valueOf(assertThrows(Failure.class, () -> DesiredState.parse(file)).getMessage());
+        String refusal = String.valueOf(
+                assertThrows(Failure.class, () -> DesiredState.parse(file)).getMessage());
         assertTrue(refusal.startsWith("line 2: ") && refusal.contains(message), refusal);
     }
 }

@@ -210,7 +210,9 @@ class AuditTest {
                                 SqlRoutes.with(API.kit().system(), SERVICES),
                                 API.kit().system().settings().config())
                                 .stream(),
-                        new ConsoleRoutes(SERVICES, API.kit().system().settings().config()).routes().stream())
+                        new ConsoleRoutes(
+                                        SERVICES, API.kit().system().settings().config())
+                                .routes().stream())
                 .filter(AuditRecorder::isRecorded)
                 .toList();
         routes.forEach(AuditTest::plantEverywhere);

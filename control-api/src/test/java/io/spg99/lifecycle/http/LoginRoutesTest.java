@@ -1,16 +1,16 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Reconciler;
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -152,11 +152,16 @@ class LoginRoutesTest {
     @Test
     void givenAnExpiredLogin_thenAControlNodesRegularRunDeletesIt() {
         String id = api.post(LOGINS, "{\"expires_in\":\"1s\"}").text("id");
-        Awaitility.await("its expiry").until(() -> !api.get(LOGINS + "?limit=500").body().contains(id));
+        Awaitility.await("its expiry")
+                .until(() -> !api.get(LOGINS + "?limit=500").body().contains(id));
 
-        new Reconciler(services.catalog(), services.databases()).run().toCompletableFuture().join();
+        new Reconciler(services.catalog(), services.databases())
+                .run()
+                .toCompletableFuture()
+                .join();
 
-        assertEquals(0, services.catalog().sqlLogins().sweep().toCompletableFuture().join());
+        assertEquals(
+                0, services.catalog().sqlLogins().sweep().toCompletableFuture().join());
     }
 
     @Test

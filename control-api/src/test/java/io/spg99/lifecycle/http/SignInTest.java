@@ -60,7 +60,11 @@ class SignInTest {
     private static final TestApi OTHER_NODE = serve("");
 
     private static TestApi serve(String more) {
-        return TestApi.serve(SERVICES, ROOT, TestApi.SETTINGS, """
+        return TestApi.serve(
+                SERVICES,
+                ROOT,
+                TestApi.SETTINGS,
+                """
                 spg99.sign-in.providers {
                   company { issuer = "%1$s", client-id = %2$s }
                   jobs { issuer = "%1$s", audience = "%3$s" }
@@ -102,7 +106,8 @@ class SignInTest {
 
     /** Stores a grant for the group of the same name. */
     private static Answer grant(String name, String provider, String more) {
-        String body = "{'provider':'%s','claims':{'groups':'%s'}%s}".formatted(provider, name, more.isEmpty() ? "" : "," + more);
+        String body = "{'provider':'%s','claims':{'groups':'%s'}%s}"
+                .formatted(provider, name, more.isEmpty() ? "" : "," + more);
         Answer answer = send(API, "PUT", "/v2/grants/" + name, body);
         assertEquals(2, answer.status() / 100, answer.body());
         return answer;
@@ -119,11 +124,13 @@ class SignInTest {
     }
 
     private static TestApi keyOfJob(String grant) {
-        return API.with(expect(201, job(grant, Map.of("sub", grant, "groups", grant))).text("api_key"));
+        return API.with(
+                expect(201, job(grant, Map.of("sub", grant, "groups", grant))).text("api_key"));
     }
 
     private static TestApi storedKey(String fields) {
-        return API.with(expect(201, send(API, "POST", "/v2/keys", "{'name':'k'," + fields + "}")).text("secret"));
+        return API.with(expect(201, send(API, "POST", "/v2/keys", "{'name':'k'," + fields + "}"))
+                .text("secret"));
     }
 
     private static Duration lifetime(Answer key) {
@@ -137,7 +144,11 @@ class SignInTest {
     }
 
     private static List<JsonNode> audit(String query) {
-        return expect(200, API.get("/v2/audit?limit=500&" + query)).json().path("items").valueStream().toList();
+        return expect(200, API.get("/v2/audit?limit=500&" + query))
+                .json()
+                .path("items")
+                .valueStream()
+                .toList();
     }
 
     /** Keeps cookies, and sends its requests to the two control nodes in turn, as a load balancer would. */
@@ -175,7 +186,8 @@ class SignInTest {
 
         /** Returns what the provider's redirect has. */
         Map<String, String> visitProvider(Map<String, ?> claims) {
-            String url = expect(200, send("POST", "/console/sign-in", Map.of("provider", "company"))).text("url");
+            String url = expect(200, send("POST", "/console/sign-in", Map.of("provider", "company")))
+                    .text("url");
             Map<String, String> query = TestProvider.query(url);
             assertEquals("https://console.example.com/", query.get("redirect_uri"));
             return Map.of("code", PROVIDER.authorize(url, claims, Map.of()), "state", query.getOrDefault("state", ""));
@@ -186,13 +198,16 @@ class SignInTest {
         }
 
         Answer signIn(String name, String... groups) {
-            return session(visitProvider(
-                    Map.of("sub", name, "email", name + "@example.com", "email_verified", true, "groups", List.of(groups))));
+            return session(visitProvider(Map.of(
+                    "sub", name, "email", name + "@example.com", "email_verified", true, "groups", List.of(groups))));
         }
 
         Answer confirm(String secret) {
             byte[] hash = Digests.sha256().digest(secret.getBytes(StandardCharsets.UTF_8));
-            return send("POST", "/console/login-codes", Map.of("challenge", HexFormat.of().formatHex(hash)));
+            return send(
+                    "POST",
+                    "/console/login-codes",
+                    Map.of("challenge", HexFormat.of().formatHex(hash)));
         }
 
         Answer logInCommand(String grant) {
@@ -203,7 +218,8 @@ class SignInTest {
 
     @Test
     void givenAJobsToken_whenItMatchesTheGrant_thenItGetsAKeyOfAnHourWithTheGrantsName() {
-        String id = grant("ci", "jobs", "'tenant':'shop','database':'main','sql':'owner'").text("id");
+        String id = grant("ci", "jobs", "'tenant':'shop','database':'main','sql':'owner'")
+                .text("id");
 
         Answer key = expect(201, job("ci", Map.of("sub", "repo:a/b:pull_request", "groups", "ci", "run_id", "77")));
 
@@ -231,7 +247,8 @@ class SignInTest {
         assertFalse(mismatch.body().contains("hidden-value"), mismatch.body());
         assertRefused(403, "no grant", job("unknown", right));
         assertRefused(403, "no grant", job("humans", Map.of("groups", "humans", "aud", TestProvider.CLIENT)));
-        assertRefused(401, "audience", job("hidden-value", Map.of("groups", "hidden-value", "aud", TestProvider.CLIENT)));
+        assertRefused(
+                401, "audience", job("hidden-value", Map.of("groups", "hidden-value", "aud", TestProvider.CLIENT)));
         assertRefused(401, "expired", job("hidden-value", Map.of("groups", "hidden-value", "exp", 1)));
         assertRefused(400, "\"grant\" is missing", signIn(API, Map.of("id_token", PROVIDER.token(right))));
         assertRefused(400, "name of a grant", job("a\u0000", right));
@@ -272,7 +289,12 @@ class SignInTest {
     void givenAnyKeyButALastingGlobalOneWithAllPermissions_whenItChangesAGrant_thenItIsRefused() {
         grant("admins", "jobs", "'scope':'global','sql':'owner'," + ALL);
         String body = "{'name':'taken','provider':'jobs','claims':{'id':4711}}";
-        assertEquals("4711", expect(201, send(API, "POST", "/v2/grants", body)).json().at("/claims/id").textValue());
+        assertEquals(
+                "4711",
+                expect(201, send(API, "POST", "/v2/grants", body))
+                        .json()
+                        .at("/claims/id")
+                        .textValue());
         expect(409, send(API, "POST", "/v2/grants", body));
         TestApi account = storedKey(ALL);
 
@@ -303,7 +325,8 @@ class SignInTest {
         assertEquals(stored.body(), grant("changing", "jobs", terms).body());
         expect(200, first.get(CURRENT));
 
-        assertEquals(stored.text("id"), grant("changing", "jobs", "'tenant':'shop'").text("id"));
+        assertEquals(
+                stored.text("id"), grant("changing", "jobs", "'tenant':'shop'").text("id"));
         expect(401, first.get(CURRENT));
         assertFalse(API.get(LOGINS).body().contains(login));
 
@@ -317,14 +340,25 @@ class SignInTest {
     @Test
     void givenASignInThatHasMatchedAGrant_whenTheGrantChangesFirst_thenItGetsNoKey() {
         grant("racing", "jobs", "");
-        Grant matched = SERVICES.catalog().grants().find("racing").toCompletableFuture().join().orElseThrow();
+        Grant matched = SERVICES.catalog()
+                .grants()
+                .find("racing")
+                .toCompletableFuture()
+                .join()
+                .orElseThrow();
         grant("racing", "jobs", "'sql':'owner'");
 
         Person job = new Person(PROVIDER.issuer(), "racer", "jobs:racer", Optional.empty());
         assertInstanceOf(
                 CatalogConflict.class,
-                assertThrows(CompletionException.class,
-                        () -> SERVICES.catalog().signIns().forJob(job, matched).toCompletableFuture().join()).getCause());
+                assertThrows(
+                                CompletionException.class,
+                                () -> SERVICES.catalog()
+                                        .signIns()
+                                        .forJob(job, matched)
+                                        .toCompletableFuture()
+                                        .join())
+                        .getCause());
     }
 
     @Test
@@ -372,7 +406,9 @@ class SignInTest {
 
         expect(401, browser.current());
         JsonNode entry = audit("person=stranger@example.com").getFirst();
-        assertEquals("signIn refused", entry.path("action").asText() + " " + entry.path("result").asText());
+        assertEquals(
+                "signIn refused",
+                entry.path("action").asText() + " " + entry.path("result").asText());
         expect(200, browser.signIn("owner"));
     }
 
@@ -390,7 +426,8 @@ class SignInTest {
         LEAD.set(Duration.ofMinutes(15));
         assertRefused(401, "has expired", browser.session(own));
         LEAD.set(Duration.ZERO);
-        assertRefused(401, "nonce", browser.session(browser.visitProvider(Map.of("groups", "visitors", "nonce", "old"))));
+        assertRefused(
+                401, "nonce", browser.session(browser.visitProvider(Map.of("groups", "visitors", "nonce", "old"))));
         assertRefused(400, "for people", browser.send("POST", "/console/sign-in", Map.of("provider", "jobs")));
         for (String path : List.of("/console/sign-in", "/console/session")) {
             assertRefused(403, "own page", API.send("POST", path, "{}", "Sec-Fetch-Site", "cross-site"));
@@ -411,7 +448,9 @@ class SignInTest {
         assertEquals(List.of("first", "second"), offer.json().path("choose").findValuesAsText("name"));
         expect(401, browser.current());
         assertRefused(409, "choose from first, second", browser.session(Map.of("grant", "foreign")));
-        assertEquals("branches", expect(200, browser.session(Map.of("grant", "second"))).text("scope"));
+        assertEquals(
+                "branches",
+                expect(200, browser.session(Map.of("grant", "second"))).text("scope"));
         browser.cookies.putAll(beforeChoice);
         expect(401, browser.session(Map.of("grant", "first")));
 
@@ -484,7 +523,10 @@ class SignInTest {
         expect(200, choosing.signIn("a+leaver", "leavers", "leavers-too"));
         Browser colleague = new Browser();
         expect(200, colleague.signIn("colleague", "leavers"));
-        JsonNode listed = API.get("/v2/people?limit=500").json().path("items").valueStream()
+        JsonNode listed = API.get("/v2/people?limit=500")
+                .json()
+                .path("items")
+                .valueStream()
                 .filter(item -> item.path("subject").asText().equals("a+leaver"))
                 .findFirst()
                 .orElseThrow();
@@ -522,7 +564,9 @@ class SignInTest {
         expect(200, narrow.get(CURRENT));
 
         assertEquals("2", expect(200, API.delete(person(name))).text("keys"));
-        assertEquals(name, audit("action=revokePerson&result=ok").getFirst().path("target").asText());
+        assertEquals(
+                name,
+                audit("action=revokePerson&result=ok").getFirst().path("target").asText());
     }
 
     @Test
@@ -541,17 +585,20 @@ class SignInTest {
 
         assertEquals(
                 List.of("createLogin", "signIn").stream()
-                        .map(action -> List.of(action, "audited", "jobs:audited", PROVIDER.issuer(), "audited", "4711", "shop"))
+                        .map(action -> List.of(
+                                action, "audited", "jobs:audited", PROVIDER.issuer(), "audited", "4711", "shop"))
                         .toList(),
                 audit("person=JOBS:audited").stream()
-                        .map(entry -> List.of("action", "key_name", "person", "issuer", "subject", "run", "tenant").stream()
-                                .map(field -> entry.path(field).asText())
-                                .toList())
+                        .map(entry ->
+                                List.of("action", "key_name", "person", "issuer", "subject", "run", "tenant").stream()
+                                        .map(field -> entry.path(field).asText())
+                                        .toList())
                         .toList());
         assertEquals(
                 List.of("signIn api", "confirmLogin console", "signIn console"),
                 audit("person=watched").stream()
-                        .map(entry -> entry.path("action").asText() + " " + entry.path("client").asText())
+                        .map(entry -> entry.path("action").asText() + " "
+                                + entry.path("client").asText())
                         .toList());
         assertFalse(audit("action=putGrant").getFirst().has("person"));
         assertTrue(audit("action=putGrant").getFirst().toString().contains("{\\\"groups\\\":\\\"audited-people\\\"}"));
@@ -576,7 +623,9 @@ class SignInTest {
             expect(200, browser.current());
             expect(201, browser.logInCommand("steady"));
             expect(201, node.send("POST", "/v2/admin-keys", "{}", "Spg99-Node-Secret", TestApi.NODE_SECRET));
-            assertEquals("{\"providers\":[{\"name\":\"company\"}]}", node.get("/v2/sign-ins/providers").body());
+            assertEquals(
+                    "{\"providers\":[{\"name\":\"company\"}]}",
+                    node.get("/v2/sign-ins/providers").body());
             assertEquals(List.of(), PROVIDER.requests);
 
             assertRefused(
@@ -596,9 +645,15 @@ class SignInTest {
                 expect(413, node.send("POST", path, "{\"code\":\"" + "x".repeat(70_000) + "\"}", ownPage));
             }
             expect(401, signIn(node, Map.of("code", "a", "secret", "b")));
-            expect(200, node.send("POST", "/console/sign-in", "{\"provider\":\"company\"}", "Sec-Fetch-Site", "same-origin"));
+            expect(
+                    200,
+                    node.send(
+                            "POST", "/console/sign-in", "{\"provider\":\"company\"}", "Sec-Fetch-Site", "same-origin"));
 
-            assertEquals("2", expect(429, node.send("POST", "/v2/sign-ins", "{}", ownPage)).header("Retry-After"));
+            assertEquals(
+                    "2",
+                    expect(429, node.send("POST", "/v2/sign-ins", "{}", ownPage))
+                            .header("Retry-After"));
             expect(429, node.send("POST", "/console/sign-in", "{\"provider\":\"company\"}", ownPage));
             expect(429, node.send("POST", "/console/session", "{\"code\":\"a\",\"state\":\"b\"}", ownPage));
             expect(200, node.send("POST", "/console/session", "{\"key\":\"" + ROOT + "\"}", ownPage));
@@ -609,11 +664,16 @@ class SignInTest {
     void givenNoProvider_whenAGrantIsAskedFor_thenItIsRefusedAndTheFormatStays() {
         ApiServices services = TestServices.with(ROOT, TreeMap::new);
         try (TestApi node = TestApi.serve(services, ROOT)) {
-            assertEquals("{\"providers\":[]}", node.get("/v2/sign-ins/providers").body());
-            assertRefused(400, "has no provider", send(node, "PUT", "/v2/grants/a", "{'provider':'a','claims':{'a':'b'}}"));
+            assertEquals(
+                    "{\"providers\":[]}", node.get("/v2/sign-ins/providers").body());
+            assertRefused(
+                    400, "has no provider", send(node, "PUT", "/v2/grants/a", "{'provider':'a','claims':{'a':'b'}}"));
             assertRefused(403, "no grant", signIn(node, Map.of("grant", "a", "id_token", PROVIDER.token(Map.of()))));
             assertEquals("0", node.get("/v2/people").text("total"));
-            assertFalse(services.catalog().requires(Format.V15).toCompletableFuture().join());
+            assertFalse(services.catalog()
+                    .requires(Format.V15)
+                    .toCompletableFuture()
+                    .join());
         } finally {
             services.catalog().close();
         }

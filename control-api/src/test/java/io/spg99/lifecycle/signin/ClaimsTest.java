@@ -40,7 +40,8 @@ class ClaimsTest {
             """)
     void aClaimMatchesIfItIsEqualOrInTheList(String token, String name, String value, boolean matches)
             throws ParseException {
-        assertEquals(matches, new Claims(json(token)).mismatch(Map.of(name, value)).isEmpty());
+        assertEquals(
+                matches, new Claims(json(token)).mismatch(Map.of(name, value)).isEmpty());
     }
 
     @Test
@@ -76,7 +77,14 @@ class ClaimsTest {
     void onlyAVerifiedAddressIsANameWithoutTheProviders(boolean people, String token, String name, String run)
             throws ParseException {
         ProviderSettings provider = new ProviderSettings(
-                "p", "https://id.example.com", people, "a", Optional.empty(), List.of(), Optional.empty(), Optional.empty());
+                "p",
+                "https://id.example.com",
+                people,
+                "a",
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
         assertEquals(
                 new Person("https://id.example.com", "s", name, Optional.ofNullable(run)),
                 new Claims(json(token)).person(provider));

@@ -29,6 +29,7 @@ import com.sun.net.httpserver.HttpsServer;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.storage.time.SteadyClock;
+import io.spg99.storage.tls.LoadedIdentity;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.TestCa;
 import io.spg99.testing.rules.Seed;
@@ -121,7 +122,8 @@ class ProviderTest {
         assertFalse(message.contains("code-") || message.contains("access-"), message);
     }
 
-    private CompletionStage<Provider.Identity> signIn(Provider provider, Map<String, ?> claims, Map<String, ?> userInfo) {
+    private CompletionStage<Provider.Identity> signIn(
+            Provider provider, Map<String, ?> claims, Map<String, ?> userInfo) {
         return provider.complete(
                 ATTEMPT, server.authorize(await(provider.begin(ATTEMPT)), claims, userInfo), Optional.empty());
     }
@@ -189,7 +191,10 @@ class ProviderTest {
         assertRefused(
                 "type",
                 provider.check(server.token(
-                        new JWSHeader.Builder(JWSAlgorithm.ES256).type(new JOSEObjectType("at+jwt")).build(), Map.of())));
+                        new JWSHeader.Builder(JWSAlgorithm.ES256)
+                                .type(new JOSEObjectType("at+jwt"))
+                                .build(),
+                        Map.of())));
         assertRefused("not a JSON Web Token", provider.check("spg99_key"));
         assertEquals(0, server.count("/other-keys"));
     }
@@ -209,7 +214,9 @@ class ProviderTest {
             parts[part] = Base64URL.encode(
                             switch (random.nextInt(3)) {
                                 case 0 -> piece;
-                                case 1 -> json.substring(0, from) + json.substring(from).replaceFirst(":[^,]+,", ":" + piece + ",");
+                                case 1 ->
+                                    json.substring(0, from)
+                                            + json.substring(from).replaceFirst(":[^,]+,", ":" + piece + ",");
                                 default -> json.substring(0, from) + piece + json.substring(from + 1);
                             })
                     .toString();
@@ -260,9 +267,13 @@ class ProviderTest {
         Provider provider = new Provider(forJobs(server.issuer(), ""), HANG, InstantSource.system(), SteadyClock.CLOCK);
         long begun = System.nanoTime();
 
-        Stream.generate(() -> provider.check(unknown)).limit(40).toList().forEach(check -> assertRefused("signature", check));
+        Stream.generate(() -> provider.check(unknown))
+                .limit(40)
+                .toList()
+                .forEach(check -> assertRefused("signature", check));
 
-        assertTrue(server.count("/keys") <= 1 + Duration.ofNanos(System.nanoTime() - begun).toSeconds());
+        assertTrue(server.count("/keys")
+                <= 1 + Duration.ofNanos(System.nanoTime() - begun).toSeconds());
     }
 
     @Test
@@ -308,7 +319,8 @@ class ProviderTest {
         stalling.start();
         try {
             String issuer = "http://127.0.0.1:" + stalling.getAddress().getPort();
-            Provider provider = new Provider(forJobs(issuer, ""), Duration.ofMillis(300), InstantSource.system(), steady);
+            Provider provider =
+                    new Provider(forJobs(issuer, ""), Duration.ofMillis(300), InstantSource.system(), steady);
 
             assertUnavailable("the provider test cannot be used", provider.check(server.token(Map.of("iss", issuer))));
         } finally {
@@ -323,9 +335,14 @@ class ProviderTest {
             String issuer = "http://127.0.0.1:" + silent.getLocalPort();
             Provider provider = provider(forJobs(issuer, ""));
             String token = server.token(Map.of("iss", issuer));
-            waiting = Stream.generate(() -> provider.check(token)).limit(Provider.MOST_AT_ONCE).toList();
+            waiting = Stream.generate(() -> provider.check(token))
+                    .limit(Provider.MOST_AT_ONCE)
+                    .toList();
 
-            assertEquals(Refused.Kind.TOO_MANY, assertInstanceOf(Refused.class, failure(provider.check(token))).kind());
+            assertEquals(
+                    Refused.Kind.TOO_MANY,
+                    assertInstanceOf(Refused.class, failure(provider.check(token)))
+                            .kind());
         }
         waiting.forEach(check -> assertUnavailable("cannot be used", check));
     }
@@ -334,12 +351,13 @@ class ProviderTest {
     void givenAProviderWithItsOwnCa_whenItsFileIsNamed_thenOnlyThenItIsTrusted() throws Exception {
         TlsIdentity identity = new TestCa(directory).issueForLocalhost(TestCa.KeyType.values()[0]);
         HttpsServer https = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        https.setHttpsConfigurator(new HttpsConfigurator(identity.context()));
+        https.setHttpsConfigurator(new HttpsConfigurator(LoadedIdentity.current(identity).context()));
         try (TestProvider secure = new TestProvider(https, "https")) {
             ProviderSettings trusting = forJobs(secure.issuer(), "ca-file = \"" + identity.ca() + "\"");
             String token = secure.token(Map.of());
 
-            assertUnavailable("set ca-file", provider(forJobs(secure.issuer(), "")).check(token));
+            assertUnavailable(
+                    "set ca-file", provider(forJobs(secure.issuer(), "")).check(token));
             await(provider(trusting).check(token));
 
             secure.configuration.put("jwks_uri", server.issuer() + "/keys");
@@ -377,7 +395,8 @@ class ProviderTest {
         assertRefused("refused the code", provider.complete(ATTEMPT, code, Optional.empty()));
         Provider.Attempt other = new Provider.Attempt(ATTEMPT.redirect(), "state", "nonce", "w".repeat(64));
         assertRefused(
-                "refused the code", provider.complete(other, server.authorize(url, Map.of(), Map.of()), Optional.empty()));
+                "refused the code",
+                provider.complete(other, server.authorize(url, Map.of(), Map.of()), Optional.empty()));
     }
 
     @Test
@@ -411,13 +430,21 @@ class ProviderTest {
 
         assertEquals(
                 Optional.empty(),
-                await(signIn(provider, Map.of(), Map.of("sub", "subject", "groups", groups))).claims().mismatch(wanted));
+                await(signIn(provider, Map.of(), Map.of("sub", "subject", "groups", groups)))
+                        .claims()
+                        .mismatch(wanted));
         assertEquals(
                 Optional.of("groups"),
-                await(signIn(provider, Map.of(), Map.of("sub", "other", "groups", groups))).claims().mismatch(wanted));
+                await(signIn(provider, Map.of(), Map.of("sub", "other", "groups", groups)))
+                        .claims()
+                        .mismatch(wanted));
 
         server.failures.put("/me", 403);
-        assertEquals(Optional.empty(), await(signIn(provider, Map.of("groups", groups), Map.of())).claims().mismatch(wanted));
+        assertEquals(
+                Optional.empty(),
+                await(signIn(provider, Map.of("groups", groups), Map.of()))
+                        .claims()
+                        .mismatch(wanted));
         server.failures.put("/me", 503);
         assertUnavailable("UserInfo got status 503", signIn(provider, Map.of(), Map.of()));
     }

@@ -106,15 +106,16 @@ public final class TestProvider implements AutoCloseable {
     /** Returns the claims of a job's valid token, with these changes. */
     Map<String, Object> claims(Map<String, ?> changes) {
         long now = Instant.now().getEpochSecond();
-        Map<String, Object> claims = new HashMap<>(
-                Map.of("iss", issuer, "aud", AUDIENCE, "sub", "subject", "iat", now, "exp", now + 3600));
+        Map<String, Object> claims =
+                new HashMap<>(Map.of("iss", issuer, "aud", AUDIENCE, "sub", "subject", "iat", now, "exp", now + 3600));
         claims.putAll(changes);
         claims.values().removeIf(ABSENT::equals);
         return claims;
     }
 
     public String token(Map<String, ?> changes) {
-        return token(new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(key.getKeyID()).build(), changes);
+        return token(
+                new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(key.getKeyID()).build(), changes);
     }
 
     String token(JWSHeader header, Map<String, ?> changes) {

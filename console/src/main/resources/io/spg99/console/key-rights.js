@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get } from './api.js';
 import { holder, PERMISSIONS } from './rights.js';
-import { byKey, valueOf } from './ui.js';
+import { byKey, valueOf as inputValue } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
 
@@ -71,7 +71,7 @@ export class RightsFields {
     const { scope } = this;
     const scopes = ['account', 'tenant', 'branches', ...(holder().scope === 'global' ? ['global'] : [])];
     return html`<label
-        >${t('scope')}<select name="scope" @input=${(/** @type {Event} */ event) => (this.scope = valueOf(event))}>
+        >${t('scope')}<select name="scope" @input=${(/** @type {Event} */ event) => (this.scope = inputValue(event))}>
           ${scopes.map((word) => html`<option value=${word} ?selected=${word === scope}>${t(`sc_${word}`)}</option>`)}
         </select></label
       >
@@ -94,7 +94,8 @@ export class RightsFields {
       ${byKey(
         PERMISSIONS.filter((permission) => this.scope !== 'tenant' || permission !== 'can_create_tenant'),
         (permission) => permission,
-        (permission) => html`<label class="check"><input type="checkbox" name="permissions" value=${permission} />${permissionText(permission, this.sql)}</label>`,
+        (permission) =>
+          html`<label class="check"><input type="checkbox" name="permissions" value=${permission} />${permissionText(permission, this.sql)}</label>`,
       )}
     </fieldset>`;
   }
@@ -102,7 +103,7 @@ export class RightsFields {
   sqlView() {
     const { sql } = this;
     return html`<label
-        >${t('sql_access')}<select name="sql" @input=${(/** @type {Event} */ event) => (this.sql = valueOf(event))}>
+        >${t('sql_access')}<select name="sql" @input=${(/** @type {Event} */ event) => (this.sql = inputValue(event))}>
           ${this.accesses.map((word) => html`<option value=${word}>${t(`sql_access_${word || 'unlimited'}`)}</option>`)}
         </select>
         <small>${sql ? t('limited_hint') : nothing}</small></label

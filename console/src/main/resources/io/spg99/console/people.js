@@ -126,7 +126,9 @@ export class PeoplePage {
       scopeText(grant),
       html`${permissionsText(grant)} <small>${limitsText(grant)}</small>`,
       duration(grant.key_lifetime),
-      mayDeleteGrants() ? html`<button class="quiet small bad" aria-label="${t('delete')}: ${grant.name}" @click=${askToDelete}>${t('delete')}</button>` : nothing,
+      mayDeleteGrants()
+        ? html`<button class="quiet small bad" aria-label="${t('delete')}: ${grant.name}" @click=${askToDelete}>${t('delete')}</button>`
+        : nothing,
     ];
   }
 }

@@ -13,7 +13,8 @@ const SIGN_IN_WORDS = {
     choose_grant: 'Choose your access',
     choose_grant_hint: '{person} has several grants. To change to another one later, log out and sign in again.',
     confirm_login: 'Log in on the command line',
-    confirm_warning: 'Continue only if you have just run “spg99 login --sso” yourself. If somebody has sent you this link, the code would give them your access.',
+    confirm_warning:
+      'Continue only if you have just run “spg99 login --sso” yourself. If somebody has sent you this link, the code would give them your access.',
     confirm_show: 'Show the code',
     confirm_paste: 'Paste this code into your terminal. It works once, until {moment}.',
     confirm_other_grant: 'The command gets this grant, unless it names another of yours with --grant.',
@@ -55,7 +56,8 @@ const SIGN_IN_WORDS = {
     choose_grant: 'Выберите доступ',
     choose_grant_hint: 'У {person} несколько допусков. Чтобы потом выбрать другой, выйдите и войдите снова.',
     confirm_login: 'Вход в командной строке',
-    confirm_warning: 'Продолжайте, только если вы сами только что запустили «spg99 login --sso». Если эту ссылку вам прислали, код даст отправителю ваш доступ.',
+    confirm_warning:
+      'Продолжайте, только если вы сами только что запустили «spg99 login --sso». Если эту ссылку вам прислали, код даст отправителю ваш доступ.',
     confirm_show: 'Показать код',
     confirm_paste: 'Вставьте этот код в терминал. Он действует один раз, до {moment}.',
     confirm_other_grant: 'Команда получит этот допуск, если не назовёт другой ваш допуск в --grant.',

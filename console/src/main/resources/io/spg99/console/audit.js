@@ -36,7 +36,7 @@ const PAGE_SIZE = 100;
 const CARRIERS = ['query', 'queries', 'script', 'params'];
 
 /** These fields say nothing about what was done. */
-const INCIDENTAL = ['id', 'limit', 'offset', 'link'];
+const INCIDENTAL = ['id', 'limit', 'offset', 'link', 'code', 'state', 'iss', 'challenge', 'secret', 'id_token'];
 
 const HEADINGS = ['audit_action', 'audit_object', 'api_key', 'audit_origin', 'audit_result', 'when'];
 

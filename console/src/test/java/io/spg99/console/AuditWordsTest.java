@@ -32,4 +32,13 @@ class AuditWordsTest {
                         .filter(action -> !words.contains("audit_" + action + ":"))
                         .toList());
     }
+
+    /** The API's document does not list the Console's own routes. */
+    @Test
+    void everyRecordedActionOfASessionHasAText() throws IOException {
+        String words = Files.readString(ConsoleSourcesTest.SOURCES.resolve("words-audit.js"));
+        for (String action : List.of("logIn", "logOut", "signIn", "confirmLogin")) {
+            assertTrue(words.contains("audit_" + action + ":"), action);
+        }
+    }
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf, withoutRepeatedJobEvents } from './activity-rows.js';
 import { awaitEnd, mayCancel } from './outcome.js';
+import { may, setHolder } from './rights.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
 const { hasText, t } = await import('./words.js');
@@ -81,6 +82,17 @@ test('only a running operation that the key could begin offers its cancellation'
     [true, false, false, false],
   );
   assert.equal(offered('restore', 'failed'), false);
+});
+
+test('the SQL access of a limited key decides on the cancellation of a table restore', () => {
+  const offered = (key) => {
+    setHolder(key);
+    return mayCancel({ kind: 'table_restore', state: 'running' }, may, false);
+  };
+  assert.equal(offered({ permissions: ['can_create_db'] }), true);
+  assert.equal(offered({ permissions: [] }), false);
+  assert.equal(offered({ permissions: ['can_create_db'], sql: 'read' }), false);
+  assert.equal(offered({ permissions: [], sql: 'owner' }), true);
 });
 
 test('a reason is shown only if it adds something', () => {

@@ -1,6 +1,7 @@
 // Waits for the outcome of a long operation, or cancels it.
 
 import { ApiError, get, pathOf, post } from './api.js';
+import { isOwner } from './rights.js';
 
 const POLL_MS = 500;
 
@@ -37,11 +38,10 @@ export async function awaitEnd({ operation_id: id }, onProgress) {
   return undefined;
 }
 
-/** The kinds that the API can cancel, each with the permissions that this needs. @type {Record<string, string[]>} */
+/** The kinds whose cancellation needs only permissions, each with those permissions. @type {Record<string, string[]>} */
 const CANCELLED_WITH = {
   branch: ['can_create_db'],
   restore_point: ['can_create_db'],
-  table_restore: ['can_create_db'],
   restore: ['can_delete'],
   reset: ['can_delete'],
   build_change: ['can_scale', 'can_delete'],
@@ -53,6 +53,9 @@ const CANCELLED_WITH = {
 
 /** @param {import('./types.js').Operation} operation @param {(permission: string) => boolean} may @param {boolean} managesNodes */
 export function mayCancel({ kind, state }, may, managesNodes) {
+  if (kind === 'table_restore') {
+    return state === 'running' && isOwner();
+  }
   return state === 'running' && (['node_drain', 'group_drain'].includes(kind) ? managesNodes : !!CANCELLED_WITH[kind]?.every((permission) => may(permission)));
 }
 

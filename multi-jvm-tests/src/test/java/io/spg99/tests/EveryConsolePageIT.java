@@ -154,9 +154,22 @@ class EveryConsolePageIT {
         browser.click("button", "Log out");
         browser.see("input[name=key]", "");
         assertEquals("Log in · SPG99", browser.run("return document.title").asText());
-        assertEquals("Log in", browser.run("return [...document.querySelectorAll('button')].map(one => one.textContent).join()").asText(), "there is no provider");
         checks.keyboard("the login");
         checks.looks("the login");
+    }
+
+    @Test
+    void givenNoProvider_whenTheConsoleHasAskedForProviders_thenItOffersNoSignIn() {
+        Awaitility.await("the answers about providers").until(() -> browser.run("""
+                        return performance.getEntriesByType('resource').filter(({name}) => name.endsWith('/providers')).length""").asInt() == 2);
+        open("#/audit");
+        browser.see(".audit", "");
+        assertFalse(browser.shows("nav a", "People"));
+        assertFalse(browser.shows("input[name=person]", ""));
+
+        browser.click("button", "Log out");
+        browser.see("input[name=key]", "");
+        assertEquals("Log in", browser.run("return [...document.querySelectorAll('button')].map(one => one.textContent).join()").asText());
     }
 
     private void checkDialog(String button) {

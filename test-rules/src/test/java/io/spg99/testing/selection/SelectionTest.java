@@ -173,6 +173,13 @@ class SelectionTest {
     }
 
     @Test
+    void ciDoesNotInstallKeycloak() {
+        CiRun run = new CiRun(PROJECT, new Change(PROJECT, List.of(POOL)));
+
+        assertTrue(run.chosen().installOptions().contains("--no-keycloak"));
+    }
+
+    @Test
     void theMigrationToolsAreInstalledOnlyIfAChosenClassUsesThem() {
         Project project = with(Stream.of(source(PLATFORM + "ToolsIT", "@Slow", "runs", "MigrationTool.values();")));
 

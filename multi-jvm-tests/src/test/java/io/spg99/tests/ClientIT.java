@@ -65,6 +65,8 @@ class ClientIT {
             "db scale T/shop L2 --wait O",
             "db upgrade T/shop --to " + StockBuilds.TESTED + " O",
             "dsn T/shop O",
+            "dsn T/shop --expires 1h --read-only O",
+            "logins T/shop O",
             "psql T/shop -c 'SELECT 42'",
             "events --since 10m O",
             "audit T --since 10m O",
@@ -80,6 +82,8 @@ class ClientIT {
             "key list O",
             "key revoke KEY --yes O",
             "key recover T O",
+            "grant list O",
+            "people O",
             "token create --roles gateway O",
             "rotate status O",
             "timelines list O",
@@ -188,6 +192,8 @@ class ClientIT {
                 Set.of("groups", "groups drain", "groups undrain", "groups recover", "groups remove", "db move"));
         // These need a timeline that no database uses. AdoptionIT runs them.
         listed.removeAll(Set.of("timelines adopt", "timelines delete"));
+        // These need a provider. JobSignInIT runs them.
+        listed.removeAll(Set.of("grant create", "grant show", "grant set", "grant delete"));
         // This needs another server. ImportIT runs it.
         listed.remove("db import");
         // FollowIT runs this one.
@@ -235,7 +241,7 @@ class ClientIT {
             assertEquals(0, outcome.exitCode(), command + outcome);
             // An empty list has no table, and the command says so on standard error.
             boolean emptyList = form.equals("table")
-                    && List.of("timelines list O", "db damage O", "clients T/shop O", "jobs T/shop O")
+                    && List.of("timelines list O", "db damage O", "clients T/shop O", "jobs T/shop O", "grant list O", "people O")
                             .contains(call);
             assertFalse(
                     (emptyList ? outcome.err() + outcome.out() : outcome.out()).isBlank()
@@ -410,16 +416,16 @@ class ClientIT {
         assertFalse(outcome.toString().contains("postgres://"), "a DSN is in the log");
     }
 
-    /** The job runs with only the branch key: twice, and once more right after its branch was deleted. */
+    /** The job runs with only a stored branch key: twice, and once more right after its branch was deleted. */
     @Test
     void theRecipeForCiWorksAndCanBeRepeated() throws Exception {
         for (String program : List.of("psql", "jq")) {
             assumeTrue(isInstalled(program), program + " is not installed");
         }
         List<String> blocks = recipes(HISTORY_GUIDE.resolveSibling("branches-in-ci.md"));
-        assertEquals(5, blocks.size());
-        String push = blocks.get(2);
-        String close = blocks.get(3);
+        assertEquals(7, blocks.size());
+        String push = blocks.get(3);
+        String close = blocks.get(4);
         String keep = """
                 ./spg99 db branch web-shop/main pr-42 --if-not-exists
                 ./spg99 psql web-shop/pr-42 -c 'SELECT email, phone FROM customer'
@@ -428,7 +434,7 @@ class ClientIT {
         String job = "(export SPG99_URL=%s SPG99_TOKEN=$CI_KEY PR=42\n%s)\n"
                 .formatted(dev.get("api_url"), close + push + push + keep + close + push + close + close);
 
-        Outcome outcome = pipe("set -eu -o pipefail\n" + blocks.get(0) + blocks.get(1) + job + blocks.get(4));
+        Outcome outcome = pipe("set -eu -o pipefail\n" + blocks.get(0) + blocks.get(1) + blocks.get(5) + job + blocks.get(6));
 
         assertEquals(0, outcome.exitCode(), outcome.toString());
         assertEquals(

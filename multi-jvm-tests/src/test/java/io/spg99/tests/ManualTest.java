@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.lifecycle.signin.ProviderSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -182,12 +183,26 @@ class ManualTest {
                             code.contains("\n") && SETTINGS_FILE.matcher(code).find())
                     .flatMap(file -> ConfigFactory.parseString(file).entrySet().stream())
                     .forEach(setting -> paths.add(setting.getKey()));
+            // The operator names the providers, so the defaults have none. The next test checks these examples.
+            paths.removeIf(path -> path.startsWith(ProviderSettings.PATH + "."));
             Stream.concat(
                             paths.stream().filter(path -> !defaults.hasPath(path)),
                             found(LAST_PART, page).stream().filter(name -> !lastParts.contains(name)))
                     .forEach(name -> missing.add(ROOT.relativize(page) + ": " + name));
         }
         assertEquals(List.of(), missing);
+    }
+
+    @Test
+    void everyProviderThatIsShownIsValid() throws IOException {
+        List<ProviderSettings> shown = new ArrayList<>();
+        for (Path page : pages()) {
+            code(page).stream()
+                    .filter(code -> code.startsWith(ProviderSettings.PATH) && code.contains("{"))
+                    .map(code -> ConfigFactory.parseString("HOME = /home\n" + code).resolve())
+                    .forEach(file -> shown.addAll(ProviderSettings.all(file)));
+        }
+        assertTrue(shown.size() >= 4, shown::toString);
     }
 
     @Test

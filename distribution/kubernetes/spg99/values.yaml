@@ -35,6 +35,11 @@ tls:
   # More names for the generated certificate. It already has those of the Services.
   extraNames: []
 
+signIn:
+  # A Secret with the files of the OpenID providers in "settings". Only control pods and the Job get it, in
+  # /etc/spg99-sign-in.
+  existingSecret: ""
+
 join:
   # true: pods join with their ServiceAccount's token. The control pods get a Role for the ConfigMap spg99-ca.
   # false: SPG99 never calls the Kubernetes API, and you run create-tokens.sh for each new pod.

@@ -9,6 +9,7 @@
 {{- $isSafekeeper := eq .role "safekeeper" }}
 {{- $needsZone := and $.Values.zones.required (has .role (list "control" "safekeeper")) }}
 {{- $certificate := and (has .role (list "control" "gateway")) $.Values.tls.existingSecret }}
+{{- $signIn := and (eq .role "control") $.Values.signIn.existingSecret }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -60,6 +61,9 @@ spec:
           volumeMounts:
             {{- include "spg99.mounts" $ | nindent 12 }}
             - {name: tokens, mountPath: /run/secrets/spg99}
+            {{- if $signIn }}
+            - {name: sign-in, mountPath: /etc/spg99-sign-in}
+            {{- end }}
       containers:
         - name: spg99
           {{- include "spg99.container" $pod | nindent 10 }}
@@ -111,6 +115,9 @@ spec:
             {{- if $certificate }}
             - {name: certificate, mountPath: /etc/spg99-tls}
             {{- end }}
+            {{- if $signIn }}
+            - {name: sign-in, mountPath: /etc/spg99-sign-in}
+            {{- end }}
       volumes:
         {{- include "spg99.volumes" $ | nindent 8 }}
         {{- if $.Values.join.automatic }}
@@ -133,6 +140,9 @@ spec:
         {{- end }}
         {{- with $certificate }}
         - {name: certificate, secret: {secretName: {{ quote . }}}}
+        {{- end }}
+        {{- with $signIn }}
+        - {name: sign-in, secret: {secretName: {{ quote . }}}}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1

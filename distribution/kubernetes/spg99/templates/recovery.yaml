@@ -1,6 +1,7 @@
 {{- if ne .Values.recovery.mode "none" }}
 {{- $recovers := eq .Values.recovery.mode "recover" }}
 {{- $pod := dict "root" . "role" .Values.control "usesBucket" true }}
+{{- $signIn := .Values.signIn.existingSecret }}
 {{- if $recovers }}
 # The StatefulSet finds this claim by its name. Helm keeps it when the recovery is over.
 apiVersion: v1
@@ -61,9 +62,15 @@ spec:
           volumeMounts:
             {{- include "spg99.mounts" . | nindent 12 }}
             - {name: keys, mountPath: /run/secrets/spg99}
+            {{- if $signIn }}
+            - {name: sign-in, mountPath: /etc/spg99-sign-in}
+            {{- end }}
       volumes:
         {{- include "spg99.volumes" . | nindent 8 }}
         - {name: keys, secret: {secretName: {{ quote .Values.recovery.existingSecret }}}}
+        {{- with $signIn }}
+        - {name: sign-in, secret: {secretName: {{ quote . }}}}
+        {{- end }}
         {{- if $recovers }}
         - {name: data, persistentVolumeClaim: {claimName: data-spg99-control-0}}
         {{- else }}

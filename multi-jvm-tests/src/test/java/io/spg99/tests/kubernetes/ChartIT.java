@@ -137,6 +137,18 @@ class ChartIT {
         assertTrue(rules.letsOut(compute, new Pod("storage", Workstation.JSON.createObjectNode()), "TCP", 9000));
     }
 
+    /** Each container with the role control checks these files when it reads the settings. */
+    private static void assertOnlyControlNodesHaveTheFilesOfProviders(Map<String, JsonNode> pods) {
+        pods.forEach((name, pod) -> {
+            boolean uses = name.matches("spg99-(control|check)-.*");
+            JsonNode spec = pod.path("spec");
+            assertEquals(uses, spec.findValuesAsText("secretName").contains("providers"), name);
+            for (JsonNode mounts : spec.findValues("volumeMounts")) {
+                assertEquals(uses, mounts.findValuesAsText("mountPath").contains("/etc/spg99-sign-in"), name);
+            }
+        });
+    }
+
     private static void assertOnlyUsersOfTheBucketHaveItsKeys(Map<String, JsonNode> pods) {
         pods.forEach((name, pod) -> {
             boolean uses = name.matches("spg99-(compute|pageserver|check)-.*");
@@ -250,6 +262,7 @@ class ChartIT {
                 objectStorage: {bucket: spg99, endpoint: "https://s3.example.com", existingSecret: s3, caConfigMap: ca,
                                 serviceAccountName: bucket}
                 tls: {existingSecret: certificate, extraNames: [db.example.com]}
+                signIn: {existingSecret: providers}
                 control: {volume: {storageClass: fast}, tolerations: [{key: database, operator: Exists}],
                           service: {type: NodePort, externalTrafficPolicy: Cluster}}
                 gateway:
@@ -269,6 +282,7 @@ class ChartIT {
 
         SortedMap<String, JsonNode> pods = awaitPlaced(namespace, PODS + 1);
         assertOnlyUsersOfTheBucketHaveItsKeys(pods);
+        assertOnlyControlNodesHaveTheFilesOfProviders(pods);
 
         SortedMap<String, JsonNode> services = plane.list(namespace, "services");
         assertEquals(

@@ -130,7 +130,7 @@ final class LargeBench extends Benchmark {
     }
 
     /** The whole platform's, after a full garbage collection. */
-    private static double liveHeapMegabytes(DevProcess dev) throws IOException {
+    static double liveHeapMegabytes(DevProcess dev) throws IOException {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         String histogram = Programs.run(
                 List.of(jcmd, Long.toString(dev.process().pid()), "GC.class_histogram"), Map.of(), "", LIMIT);

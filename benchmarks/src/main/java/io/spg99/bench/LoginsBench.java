@@ -1,10 +1,15 @@
 package io.spg99.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.SystemConnection;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -12,16 +17,24 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares SQL logins that end with the tenant's password, while the catalog has many other such logins. */
+/** Compares SQL logins that end with the tenant's password, and measures what many of them leave when they expire. */
 @Command(
         name = "logins",
         footer = "spg99 bench logins --logins 1000",
-        description = "Connections and queries of logins that end, beside the tenant's.")
+        description = "Speed of logins that end, beside the tenant's, and what expired ones leave.")
 final class LoginsBench extends Benchmark {
 
     private static final int CLIENTS = 4;
 
-    @Option(names = "--logins", description = "Other logins in the catalog (default: ${DEFAULT-VALUE}).")
+    /** One login in this many is made beforehand, because new classes and pools would count as growth. */
+    private static final int WARM_UP_SHARE = 100;
+
+    /** A control node deletes expired logins once a minute. */
+    private static final Duration SWEEP_LIMIT = Duration.ofMinutes(5);
+
+    private static final String ROWS = "SELECT count(*) FROM catalog.sql_login";
+
+    @Option(names = "--logins", description = "Logins that are made, used once and left to expire (default: ${DEFAULT-VALUE}).")
     private int logins = 10_000;
 
     @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
@@ -39,30 +52,64 @@ final class LoginsBench extends Benchmark {
             }
             PgBench tenant = new PgBench("tenant", CommitBench.gateway(dev));
             tenant.fill(1);
-            Samples creations = new Samples();
-            for (int i = 0; i <= logins; i++) {
-                long began = System.nanoTime();
-                create(dev, path, "owner");
-                creations.add(Duration.ofNanos(System.nanoTime() - began));
-            }
-            System.out.printf("Creating a login takes %.1f ms (median).%n%n", creations.medianMillis());
-            List<PgBench> sides = List.of(tenant, create(dev, path, "owner"), create(dev, path, "read"));
+            List<JsonNode> compared = List.of(create(dev, path, "owner", "1d"), create(dev, path, "read", "1d"));
+            List<PgBench> sides = List.of(tenant, pgbench(dev, compared.get(0)), pgbench(dev, compared.get(1)));
             System.out.printf("%-16s %10s %12s %12s%n", "per second", "tenant", "owner login", "read login");
             compare("connections", sides, List.of("--select-only", "--connect"));
             compare("queries", sides, List.of("--select-only"));
+            compared.forEach(login -> dev.api().delete(path + "/logins/" + login.get("id").asText()));
+            measureRemains(dev, path);
         }
     }
 
-    private static PgBench create(DevProcess dev, String path, String access) {
-        ApiClient.Answer answer = dev.api().post(path + "/logins", "{\"sql\":\"" + access + "\"}");
-        JsonNode login = answer.body();
-        if (answer.status() != 201) {
-            throw new IllegalStateException("cannot create a login: " + login.path("message"));
+    private void measureRemains(DevProcess dev, String path) throws IOException, SQLException, InterruptedException {
+        try (Connection catalog = SystemConnection.open(dev.data())) {
+            useAndExpire(dev, path, catalog, logins / WARM_UP_SHARE);
+            long rows = Queries.one(catalog, ROWS, Queries.NUMBER);
+            double heap = LargeBench.liveHeapMegabytes(dev);
+            Samples creations = useAndExpire(dev, path, catalog, logins);
+            System.out.printf("%nCreating a login takes %.1f ms (median).%n%n", creations.medianMillis());
+            System.out.printf("%-28s %8s %8s%n", logins + " logins", "before", "after");
+            System.out.printf(
+                    "%-28s %8d %8d%n", "logins in the catalog", rows, Queries.one(catalog, ROWS, Queries.NUMBER));
+            System.out.printf("%-28s %8.1f %8.1f%n", "live heap, MB", heap, LargeBench.liveHeapMegabytes(dev));
         }
+    }
+
+    /** Returns the times of the creations, once the platform has deleted the logins by itself. */
+    private static Samples useAndExpire(DevProcess dev, String path, Connection catalog, int count)
+            throws SQLException, InterruptedException {
+        Samples creations = new Samples();
+        for (int i = 0; i < count; i++) {
+            long began = System.nanoTime();
+            JsonNode login = create(dev, path, i % 2 == 0 ? "owner" : "read", "20s");
+            creations.add(Duration.ofNanos(System.nanoTime() - began));
+            try (Connection session = DriverManager.getConnection(
+                    dev.jdbcUrl(), login.get("user").asText(), login.get("password").asText())) {
+                Queries.one(session, "SELECT 1", Queries.NUMBER);
+            }
+        }
+        long end = System.nanoTime() + SWEEP_LIMIT.toNanos();
+        while (Queries.one(catalog, ROWS, Queries.NUMBER) > 0 && System.nanoTime() - end < 0) {
+            Thread.sleep(Duration.ofSeconds(1));
+        }
+        return creations;
+    }
+
+    private static JsonNode create(DevProcess dev, String path, String access, String lifetime) {
+        ApiClient.Answer answer =
+                dev.api().post(path + "/logins", "{\"sql\":\"%s\",\"expires_in\":\"%s\"}".formatted(access, lifetime));
+        if (answer.status() != 201) {
+            throw new IllegalStateException("cannot create a login: " + answer.body().path("message"));
+        }
+        return answer.body();
+    }
+
+    private static PgBench pgbench(DevProcess dev, JsonNode login) {
         Map<String, String> variables = new HashMap<>(CommitBench.gateway(dev));
         variables.put("PGUSER", login.get("user").asText());
         variables.put("PGPASSWORD", login.get("password").asText());
-        return new PgBench(access, variables);
+        return new PgBench(login.get("sql").asText(), variables);
     }
 
     /** Round 0 warms the sides up. They take turns in going first. */

@@ -12,6 +12,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.SystemConnection;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -92,6 +92,12 @@ enum SmallestForm {
             longest pause, ms: collection of the old generation # # # #"""),
     ROLES(Subject.TRANSACTIONS, "roles --scale 1 --clients-per-role 1 --rounds 1 --seconds 0", """
             tps of 5 roles ratio 5 # # #"""),
+    LOGINS(Subject.TRANSACTIONS, "logins --logins 2 --rounds 1 --seconds 0", """
+            connections # # #
+            queries # # #
+            Creating a login takes # ms
+            logins in the catalog 0 0
+            live heap, MB # #"""),
     HANDOFF(
             Subject.TRANSACTIONS,
             "handoff --scale 1 --clients 1 --rate 20 --handoffs 3 --seconds 1 --restarts 1 --rest 0",

@@ -1,6 +1,6 @@
 package io.spg99.tests.fault;
 
-import io.spg99.tests.SystemConnection;
+import io.spg99.tests.process.SystemConnection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.object.ListedObject;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.tests.FirstColumn;
-import io.spg99.tests.SystemConnection;
+import io.spg99.tests.process.SystemConnection;
 import io.spg99.tests.process.LoopbackCluster;
 import io.spg99.tests.process.SentSizes;
 import java.io.IOException;

@@ -1,8 +1,7 @@
-package io.spg99.tests;
+package io.spg99.tests.process;
 
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
-import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

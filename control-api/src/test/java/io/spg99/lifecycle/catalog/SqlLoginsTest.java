@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IdleTimeout;
@@ -142,6 +143,25 @@ class SqlLoginsTest {
                 List.of(role.pgUser(), role.temporary().orElseThrow().readOnly()));
         assertEquals(Set.of("app"), role.databases().keySet());
         assertTrue(role.databases().values().stream().allMatch(TenantDirectory.Database::hasOtherLogins));
+    }
+
+    /** The row is golden. */
+    @Test
+    void givenALoginOfFormat15_thenItIsRead() {
+        String user = "spg99_0123456789abcdef0123.tnt_abcdefghij";
+        String verifier = "SCRAM-SHA-256$4096:c2FsdA==$c3RvcmVk:c2VydmVy";
+        get(catalog.sql().update("""
+                INSERT INTO catalog.sql_login
+                VALUES ('0123456789abcdef0123', ?, ?, ?, ?, 'read', '2027-01-01 00:00Z', '2999-01-01 00:00Z')""",
+                user, verifier, key.id(), app.databaseId()));
+
+        TenantDirectory.Tenant found = find(user).orElseThrow();
+
+        assertEquals(verifier, found.verifier());
+        assertEquals(
+                Optional.of(new TemporaryLogin(
+                        "0123456789abcdef0123", Instant.parse("2999-01-01T00:00:00Z"), true, Optional.empty())),
+                found.temporary());
     }
 
     @Test

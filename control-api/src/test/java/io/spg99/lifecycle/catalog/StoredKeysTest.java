@@ -12,12 +12,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The rows of limited keys. */
+/** The rows of limited keys and of grants. */
 class StoredKeysTest {
 
     @Test
@@ -71,6 +72,32 @@ class StoredKeysTest {
             assertEquals(
                     Optional.of(new ApiKey.SignIn("g", "https://id.example.com", "7", "ci", Optional.of("4711"))),
                     keys.getFirst().signIn());
+        }
+    }
+
+    /** This row is golden. */
+    @Test
+    void aGrantOfFormat15IsRead() throws SQLException {
+        String url = TestPostgres.freshDatabase();
+        try (Catalog catalog = open(url);
+                Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+            Queries.update(connection, """
+                    INSERT INTO catalog.sign_in_grant VALUES ('g', 'r', 'ci', 'github', '{"repository_id": "4711"}',
+                        'account', NULL, NULL, '{can_scale}', 'read', false, 3600, '2027-01-01 00:00Z')""");
+
+            Grant.Terms terms = new Grant.Terms(
+                    "github",
+                    Map.of("repository_id", "4711"),
+                    Scope.ACCOUNT,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Set.of(Permission.CAN_SCALE),
+                    new ApiKey.Limits(SqlAccess.READ, false),
+                    Duration.ofHours(1));
+            assertEquals(
+                    Optional.of(new Grant("g", "r", "ci", terms, Instant.parse("2027-01-01T00:00:00Z"))),
+                    catalog.grants().find("ci").toCompletableFuture().join());
         }
     }
 

@@ -34,7 +34,9 @@ final class LoginsBench extends Benchmark {
 
     private static final String ROWS = "SELECT count(*) FROM catalog.sql_login";
 
-    @Option(names = "--logins", description = "Logins that are made, used once and left to expire (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--logins",
+            description = "Logins that are made, used once and left to expire (default: ${DEFAULT-VALUE}).")
     private int logins = 10_000;
 
     @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
@@ -57,7 +59,8 @@ final class LoginsBench extends Benchmark {
             System.out.printf("%-16s %10s %12s %12s%n", "per second", "tenant", "owner login", "read login");
             compare("connections", sides, List.of("--select-only", "--connect"));
             compare("queries", sides, List.of("--select-only"));
-            compared.forEach(login -> dev.api().delete(path + "/logins/" + login.get("id").asText()));
+            compared.forEach(login ->
+                    dev.api().delete(path + "/logins/" + login.get("id").asText()));
             measureRemains(dev, path);
         }
     }
@@ -85,7 +88,9 @@ final class LoginsBench extends Benchmark {
             JsonNode login = create(dev, path, i % 2 == 0 ? "owner" : "read", "20s");
             creations.add(Duration.ofNanos(System.nanoTime() - began));
             try (Connection session = DriverManager.getConnection(
-                    dev.jdbcUrl(), login.get("user").asText(), login.get("password").asText())) {
+                    dev.jdbcUrl(),
+                    login.get("user").asText(),
+                    login.get("password").asText())) {
                 Queries.one(session, "SELECT 1", Queries.NUMBER);
             }
         }
@@ -100,7 +105,8 @@ final class LoginsBench extends Benchmark {
         ApiClient.Answer answer =
                 dev.api().post(path + "/logins", "{\"sql\":\"%s\",\"expires_in\":\"%s\"}".formatted(access, lifetime));
         if (answer.status() != 201) {
-            throw new IllegalStateException("cannot create a login: " + answer.body().path("message"));
+            throw new IllegalStateException(
+                    "cannot create a login: " + answer.body().path("message"));
         }
         return answer.body();
     }

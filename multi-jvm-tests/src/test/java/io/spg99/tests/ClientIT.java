@@ -241,7 +241,13 @@ class ClientIT {
             assertEquals(0, outcome.exitCode(), command + outcome);
             // An empty list has no table, and the command says so on standard error.
             boolean emptyList = form.equals("table")
-                    && List.of("timelines list O", "db damage O", "clients T/shop O", "jobs T/shop O", "grant list O", "people O")
+                    && List.of(
+                                    "timelines list O",
+                                    "db damage O",
+                                    "clients T/shop O",
+                                    "jobs T/shop O",
+                                    "grant list O",
+                                    "people O")
                             .contains(call);
             assertFalse(
                     (emptyList ? outcome.err() + outcome.out() : outcome.out()).isBlank()
@@ -434,7 +440,8 @@ class ClientIT {
         String job = "(export SPG99_URL=%s SPG99_TOKEN=$CI_KEY PR=42\n%s)\n"
                 .formatted(dev.get("api_url"), close + push + push + keep + close + push + close + close);
 
-        Outcome outcome = pipe("set -eu -o pipefail\n" + blocks.get(0) + blocks.get(1) + blocks.get(5) + job + blocks.get(6));
+        Outcome outcome =
+                pipe("set -eu -o pipefail\n" + blocks.get(0) + blocks.get(1) + blocks.get(5) + job + blocks.get(6));
 
         assertEquals(0, outcome.exitCode(), outcome.toString());
         assertEquals(

@@ -63,7 +63,8 @@ class JobSignInIT {
     }
 
     private Map<String, String> job(String grant, Map<String, ?> claims) throws Exception {
-        return Map.of("SPG99_URL", dev.get("api_url"), "SPG99_GRANT", grant, "SPG99_ID_TOKEN", provider.jobToken(claims));
+        return Map.of(
+                "SPG99_URL", dev.get("api_url"), "SPG99_GRANT", grant, "SPG99_ID_TOKEN", provider.jobToken(claims));
     }
 
     private Outcome run(String line) throws Exception {
@@ -71,7 +72,8 @@ class JobSignInIT {
     }
 
     private JsonNode show(String grant) throws Exception {
-        return new ObjectMapper().readTree(run("grant show " + grant + " --json").good().out());
+        return new ObjectMapper()
+                .readTree(run("grant show " + grant + " --json").good().out());
     }
 
     private Outcome shell(String script) throws Exception {
@@ -83,7 +85,9 @@ class JobSignInIT {
                 .directory(home.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(out.toFile());
-        builder.environment().keySet().removeAll(List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME"));
+        builder.environment()
+                .keySet()
+                .removeAll(List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME"));
         builder.environment().put("HOME", home.toString());
         return new Cli.Running(builder.start(), out, out).await();
     }
@@ -96,27 +100,43 @@ class JobSignInIT {
                 .results()
                 .map(block -> block.group(1))
                 .toList();
-        String token = provider.jobToken(Map.of("aud", AUDIENCE, "sub", SUBJECT, "repository_id", "4711", "run_id", "9"));
+        String token =
+                provider.jobToken(Map.of("aud", AUDIENCE, "sub", SUBJECT, "repository_id", "4711", "run_id", "9"));
         Path file = Files.writeString(directory.resolve("token"), token);
         String push = blocks.get(3);
         String job = "(export SPG99_URL=%s SPG99_GRANT=ci SPG99_ID_TOKEN_FILE=%s PR=42\n%s)\n"
                 .formatted(dev.get("api_url"), file, push + push + blocks.get(4));
 
-        String out = shell(blocks.get(0) + blocks.get(1) + blocks.get(2) + job).good().out();
+        String out = shell(blocks.get(0) + blocks.get(1) + blocks.get(2) + job)
+                .good()
+                .out();
 
-        assertEquals(2, out.lines().filter(line -> line.contains("1@example.invalid")).count(), out);
-        JsonNode entries = new ObjectMapper().readTree(run("audit --person github:" + SUBJECT + " --json").good().out());
-        assertTrue(entries.findValuesAsText("action").containsAll(List.of("signIn", "deleteDatabase")), entries::toString);
-        assertEquals(List.of("9"), entries.findValuesAsText("run").stream().distinct().toList());
+        assertEquals(
+                2,
+                out.lines().filter(line -> line.contains("1@example.invalid")).count(),
+                out);
+        JsonNode entries = new ObjectMapper()
+                .readTree(run("audit --person github:" + SUBJECT + " --json")
+                        .good()
+                        .out());
+        assertTrue(
+                entries.findValuesAsText("action").containsAll(List.of("signIn", "deleteDatabase")), entries::toString);
+        assertEquals(
+                List.of("9"),
+                entries.findValuesAsText("run").stream().distinct().toList());
         assertFalse(entries.toString().contains("eyJ"));
     }
 
     @Test
     void givenAJobWithAnOpenSession_whenItIsRevoked_thenTheSessionEndsAndNoTokenIsInALog() throws Exception {
         run("db create demo/nightly").good();
-        run("grant create nightly --provider github --claim workflow=nightly --tenant demo --sql read").good();
+        run("grant create nightly --provider github --claim workflow=nightly --tenant demo --sql read")
+                .good();
         Map<String, ?> claims = Map.of("aud", AUDIENCE, "sub", "repo:example/nightly", "workflow", "nightly");
-        String url = cli.run(job("nightly", claims), "dsn", "demo/nightly", "--as", "jdbc").good().out().strip();
+        String url = cli.run(job("nightly", claims), "dsn", "demo/nightly", "--as", "jdbc")
+                .good()
+                .out()
+                .strip();
         Outcome refused = cli.run(job("nightly", Map.of("aud", "other", "sub", "a")), "db", "list");
         assertEquals(4, refused.exitCode(), refused::toString);
         assertTrue(refused.err().contains("audience is not " + AUDIENCE), refused::toString);
@@ -144,16 +164,24 @@ class JobSignInIT {
     @Test
     void givenAGrant_whenItIsSet_thenOnlyTheNamedPartsChange() throws Exception {
         run("db create demo/parent").good();
-        run("grant create edited --provider github --claim dn=cn=a,ou=b --claim ref=main --branches-of demo/parent").good();
+        run("grant create edited --provider github --claim dn=cn=a,ou=b --claim ref=main --branches-of demo/parent")
+                .good();
 
         run("grant set edited --claim env=test --remove-claim ref --sql read").good();
-        assertEquals("{\"dn\":\"cn=a,ou=b\",\"env\":\"test\"}", show("edited").path("claims").toString());
+        assertEquals(
+                "{\"dn\":\"cn=a,ou=b\",\"env\":\"test\"}",
+                show("edited").path("claims").toString());
         run("grant set edited --tenant demo").good();
 
         JsonNode grant = show("edited");
         assertEquals(
                 "\"tenant\" [] \"read\" \"1h\"",
-                "%s %s %s %s".formatted(grant.get("scope"), grant.get("permissions"), grant.get("sql"), grant.get("key_lifetime")));
+                "%s %s %s %s"
+                        .formatted(
+                                grant.get("scope"),
+                                grant.get("permissions"),
+                                grant.get("sql"),
+                                grant.get("key_lifetime")));
         assertTrue(run("grant set edited --sql read").good().err().contains("like this already"));
         assertTrue(run("grant list").good().out().contains("dn=cn=a,ou=b env=test"));
         run("grant delete edited --yes").good();
@@ -170,7 +198,9 @@ class JobSignInIT {
         String file = "tenants: {applied: {databases: [main]}}\n" + grants;
 
         assertTrue(apply(grants.formatted("read"), "").err().contains("neither in the file nor on the server"));
-        assertTrue(apply(file.formatted("read").replace("github", "other"), "").err().contains("but only github"));
+        assertTrue(apply(file.formatted("read").replace("github", "other"), "")
+                .err()
+                .contains("but only github"));
         apply(file.formatted("read"), "").good();
         assertEquals("", apply(file.formatted("read"), "").good().out());
         assertEquals("1h30m", show("previews").path("key_lifetime").asText());
@@ -179,10 +209,12 @@ class JobSignInIT {
         run("grant create unlisted --provider github --claim a=b").good();
         assertEquals("", apply(grants.formatted("none"), "").good().out());
         assertEquals(2, apply(grants.formatted("none"), " --prune").exitCode());
-        String pruned = apply(grants.formatted("none"), " --prune --yes").good().out().replaceAll(" +", " ");
+        String pruned =
+                apply(grants.formatted("none"), " --prune --yes").good().out().replaceAll(" +", " ");
 
         assertTrue(pruned.contains("delete grant unlisted") && !pruned.contains("tenant"), pruned);
-        assertEquals(List.of("previews", "team"), dev.api().get("/v2/grants").body().findValuesAsText("name"));
+        assertEquals(
+                List.of("previews", "team"), dev.api().get("/v2/grants").body().findValuesAsText("name"));
     }
 
     private Outcome apply(String text, String options) throws Exception {

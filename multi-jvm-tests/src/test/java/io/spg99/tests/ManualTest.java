@@ -199,7 +199,8 @@ class ManualTest {
         for (Path page : pages()) {
             code(page).stream()
                     .filter(code -> code.startsWith(ProviderSettings.PATH) && code.contains("{"))
-                    .map(code -> ConfigFactory.parseString("HOME = /home\n" + code).resolve())
+                    .map(code ->
+                            ConfigFactory.parseString("HOME = /home\n" + code).resolve())
                     .forEach(file -> shown.addAll(ProviderSettings.all(file)));
         }
         assertTrue(shown.size() >= 4, shown::toString);

@@ -26,7 +26,8 @@ class ProviderSettingsFileTest {
     private Path file(String text) throws IOException {
         Path file = directory.resolve("spg99.conf");
         return Files.writeString(
-                file, text.replace("ISSUER", "issuer = \"https://id.example.com\"").replace("FILE", "\"" + file + "\""));
+                file,
+                text.replace("ISSUER", "issuer = \"https://id.example.com\"").replace("FILE", "\"" + file + "\""));
     }
 
     @ParameterizedTest
@@ -49,7 +50,8 @@ class ProviderSettingsFileTest {
     void aMistakeIsRefusedWithItsCause(String providers, String cause) throws IOException {
         Path file = file("spg99.sign-in.providers { " + providers + " }");
 
-        String message = String.valueOf(assertThrows(UserError.class, () -> SettingsFile.read(file)).getMessage());
+        String message = String.valueOf(
+                assertThrows(UserError.class, () -> SettingsFile.read(file)).getMessage());
 
         assertTrue(message.contains(cause), message);
         assertFalse(message.contains("planted"), message);

@@ -152,8 +152,7 @@ class SqlLoginsTest {
         String verifier = "SCRAM-SHA-256$4096:c2FsdA==$c3RvcmVk:c2VydmVy";
         get(catalog.sql().update("""
                 INSERT INTO catalog.sql_login
-                VALUES ('0123456789abcdef0123', ?, ?, ?, ?, 'read', '2027-01-01 00:00Z', '2999-01-01 00:00Z')""",
-                user, verifier, key.id(), app.databaseId()));
+                VALUES ('0123456789abcdef0123', ?, ?, ?, ?, 'read', '2027-01-01 00:00Z', '2999-01-01 00:00Z')""", user, verifier, key.id(), app.databaseId()));
 
         TenantDirectory.Tenant found = find(user).orElseThrow();
 

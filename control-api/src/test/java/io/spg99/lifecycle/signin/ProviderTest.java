@@ -351,7 +351,8 @@ class ProviderTest {
     void givenAProviderWithItsOwnCa_whenItsFileIsNamed_thenOnlyThenItIsTrusted() throws Exception {
         TlsIdentity identity = new TestCa(directory).issueForLocalhost(TestCa.KeyType.values()[0]);
         HttpsServer https = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        https.setHttpsConfigurator(new HttpsConfigurator(LoadedIdentity.current(identity).context()));
+        https.setHttpsConfigurator(
+                new HttpsConfigurator(LoadedIdentity.current(identity).context()));
         try (TestProvider secure = new TestProvider(https, "https")) {
             ProviderSettings trusting = forJobs(secure.issuer(), "ca-file = \"" + identity.ca() + "\"");
             String token = secure.token(Map.of());

@@ -49,7 +49,7 @@ class ManualTest {
 
     /** Files, hosts and the catalog's tables, whose names begin like a setting. */
     private static final Pattern NO_SETTING =
-            Pattern.compile(".*\\.(?:conf|json|yaml|md|key|crt|log|internal)|catalog\\..*");
+            Pattern.compile(".*\\.(?:conf|js|json|yaml|md|key|crt|log|internal)|catalog\\..*");
 
     private static final Pattern SETTINGS_FILE = Pattern.compile("(?m)\\A(?:#.*\n)*spg99[\\w.-]* *[{=]");
 

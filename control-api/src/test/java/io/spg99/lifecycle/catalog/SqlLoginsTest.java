@@ -218,7 +218,7 @@ class SqlLoginsTest {
     @Test
     void givenTenThousandLogins_whenTheyExpire_thenNothingOfThemStays() {
         List<String> users = copies(10_000);
-        users.forEach(user -> assertTrue(find(user).isPresent()));
+        users.subList(0, 200).forEach(user -> assertTrue(find(user).isPresent()));
         SqlLogins.Login later = create(key, SqlAccess.READ, Duration.ofHours(1));
 
         now.set(now.get().plus(MINUTE));

@@ -76,6 +76,7 @@ class KeysTest {
                 .replace("{client}", "1")
                 .replace("{job}", "1")
                 .replace("{request}", "1")
+                .replace("{login}", "1")
                 .replace("{grant}", "dev")
                 .replace("{person}", "nobody")
                 .replace("{query}", "1");
@@ -94,7 +95,7 @@ class KeysTest {
             boolean looks = route.method().value().equals("GET")
                     && !route.pattern()
                             .matches(
-                                    ".*(credentials|required-script|rotation|timelines|diff|jobs|table-restores|role-sharing).*");
+                                    ".*(credentials|logins|required-script|rotation|timelines|diff|jobs|table-restores|role-sharing).*");
             // There is no such restore point or operation.
             int allowed = route.pattern().matches(".*\\{(point|grant|operation)}") ? 404 : 200;
             assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());

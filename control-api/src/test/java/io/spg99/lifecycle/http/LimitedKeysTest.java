@@ -114,7 +114,7 @@ class LimitedKeysTest {
 
     @Test
     void onlyALastingKeyWithTheOwnersSqlCreatesWhatOutlivesIt() {
-        Set<String> outliving = routes("POST /v2/keys, POST /v2/nodes/tokens");
+        Set<String> outliving = routes("POST /v2/keys, POST /v2/nodes/tokens, POST /v2/grants, PUT /v2/grants/{grant}");
 
         assertEquals(outliving, difference(ALL, ALL + ",'sql':'owner'"));
         assertEquals(Set.of(), difference(ALL, ALL + ",'sql':'owner','lasting':true"));

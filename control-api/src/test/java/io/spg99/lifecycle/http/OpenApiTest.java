@@ -146,6 +146,7 @@ class OpenApiTest {
                         "CreateKey",
                         "CreateNodeToken",
                         "CreateRestorePoint",
+                        "CreateSqlLogin",
                         "CreateTenant",
                         "GrantRequest",
                         "JoinNode",
@@ -165,10 +166,10 @@ class OpenApiTest {
     @Test
     void theConsoleHasWordsForEachOperationThatIsLogged() throws IOException {
         String words = consoleFile("words-en.js") + consoleFile("words-activity.js");
-        // Those of statements are not logged, nor is who joins with a token instead of a key.
+        // Those of statements are not logged, nor is who joins or signs in with a token instead of a key.
         // A sleep has an event of its own.
         Set<String> unlogged =
-                Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode", "sleepDatabaseIfUnused");
+                Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode", "signIn", "sleepDatabaseIfUnused");
         DOCUMENT.get("paths")
                 .forEach(path -> path.properties().stream()
                         .filter(operation -> !operation.getKey().equals("get"))

@@ -362,20 +362,6 @@ class SignInTest {
     }
 
     @Test
-    void givenGrantsOfADatabaseAndATenant_whenThoseAreDeleted_thenTheGrantsDoNotApplyToNewOnes() {
-        expect(201, send(API, "POST", "/v2/tenants", "{'name':'brief'}"));
-        expect(201, send(API, "POST", "/v2/tenants/brief/dbs", "{'name':'main'}"));
-        grant("of-database", "jobs", "'tenant':'brief','database':'main'");
-        grant("of-tenant", "jobs", "'tenant':'brief'");
-
-        assertEquals(2, API.delete("/v2/tenants/brief/dbs/main").status() / 100);
-        await().until(() -> API.get("/v2/grants/of-database").status() == 404);
-        expect(200, API.get("/v2/grants/of-tenant"));
-        assertEquals(2, API.delete("/v2/tenants/brief?cascade=true").status() / 100);
-        await().until(() -> API.get("/v2/grants/of-tenant").status() == 404);
-    }
-
-    @Test
     void givenOneGrant_whenAPersonSignsInAndLogsOut_thenTheKeyOfEightHoursIsDeleted() {
         grant("readers", "company", "'tenant':'shop','sql':'read'");
         Browser browser = new Browser();

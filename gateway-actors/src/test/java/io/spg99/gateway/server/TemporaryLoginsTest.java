@@ -77,7 +77,8 @@ class TemporaryLoginsTest extends RolesFixture {
         Connection other = connect(login(OWNER, LONG, false));
         gateway.logins.remove(revoked);
 
-        assertFails("57P01", "was revoked", () -> execute(dedicated, "SELECT pg_sleep(600)"));
+        // Outside a transaction, the statement could have committed.
+        assertFails("08007", "was revoked", () -> execute(dedicated, "SELECT pg_sleep(600)"));
 
         await("the end of the idle session", () -> !idle.isValid(HANG_SECONDS));
         assertEquals("1", query(other, "SELECT 1"));

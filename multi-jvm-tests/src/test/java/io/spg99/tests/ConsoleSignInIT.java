@@ -51,7 +51,8 @@ class ConsoleSignInIT {
         assumeTrue(Browser.isInstalled(), "needs chromium and chromedriver (Debian: chromium, chromium-driver)");
         directory = DevProcess.temporaryDirectory();
         provider = new OidcProvider(directory);
-        dev = DevProcess.start(directory.resolve("data"), provider.settings("company").toArray(String[]::new));
+        dev = DevProcess.start(
+                directory.resolve("data"), provider.settings("company").toArray(String[]::new));
         provider.start(dev.get("api_url"));
         databases = new ScratchDatabases(dev);
         databases.create("shop", """
@@ -65,8 +66,11 @@ class ConsoleSignInIT {
     }
 
     private void grant(String name, String group, String rights) {
-        ApiClient.Answer answer = dev.api().call("PUT", "/v2/grants/" + name,
-                "{\"provider\": \"company\", \"claims\": {\"groups\": \"%s\"}, %s}".formatted(group, rights));
+        ApiClient.Answer answer = dev.api()
+                .call(
+                        "PUT",
+                        "/v2/grants/" + name,
+                        "{\"provider\": \"company\", \"claims\": {\"groups\": \"%s\"}, %s}".formatted(group, rights));
         assertEquals(201, answer.status(), answer::toString);
     }
 
@@ -117,7 +121,12 @@ class ConsoleSignInIT {
 
     /** Replaces the browser's session, which goes on. */
     private void logInAsOperator(String address) {
-        load(dev.api().post("/v2/keys/current/login-link", "").body().path("path").asText().substring(1));
+        load(dev.api()
+                .post("/v2/keys/current/login-link", "")
+                .body()
+                .path("path")
+                .asText()
+                .substring(1));
         browser.see("nav a", "People");
         open(address);
     }
@@ -145,13 +154,21 @@ class ConsoleSignInIT {
     private static void assertOnlyReads(Connection connection) throws SQLException {
         assertEquals("lamp", FirstColumn.text(connection, "SELECT name FROM item"));
         try (Statement statement = connection.createStatement()) {
-            assertEquals("25006", assertThrows(SQLException.class, () -> statement.execute("DELETE FROM item")).getSQLState());
+            assertEquals(
+                    "25006",
+                    assertThrows(SQLException.class, () -> statement.execute("DELETE FROM item"))
+                            .getSQLState());
         }
     }
 
     private static void assertEnds(Connection connection, String url) {
         Awaitility.await("the end of the session").until(() -> !connection.isValid(Limits.HANG_SECONDS));
-        assertEquals("28P01", assertThrows(SQLException.class, () -> DriverManager.getConnection(url).close()).getSQLState());
+        assertEquals(
+                "28P01",
+                assertThrows(
+                                SQLException.class,
+                                () -> DriverManager.getConnection(url).close())
+                        .getSQLState());
     }
 
     /** Sends a request as the page does, and returns the status with the body. */
@@ -166,10 +183,13 @@ class ConsoleSignInIT {
     void givenAReader_whenTheyUseEveryTab_thenTheySeeRowsButNoStoredPasswordAndChangeNothing() throws Exception {
         signIn(SHOP + "/tables?table=item", "reader", "readers");
         browser.see(".grid td", "lamp");
-        assertEquals(dev.get("api_url") + "/" + SHOP + "/tables?table=item", browser.run("return location.href").asText());
+        assertEquals(
+                dev.get("api_url") + "/" + SHOP + "/tables?table=item",
+                browser.run("return location.href").asText());
         browser.see("nav .person", "reader@example.com production");
         browser.see(".read-only", "only reads");
-        for (String button : List.of("Insert row", "Import CSV", "New table", "Delete", "Edit", "Create branch", "Stop")) {
+        for (String button :
+                List.of("Insert row", "Import CSV", "New table", "Delete", "Edit", "Create branch", "Stop")) {
             assertFalse(browser.shows("button", button), button);
         }
         assertFalse(browser.shows("nav a", "People"));
@@ -184,7 +204,8 @@ class ConsoleSignInIT {
             browser.click(".sql button:enabled", "Run");
             browser.see(".sql .problem", "Only reading is allowed here.");
         }
-        String withoutTheTick = fetch("POST", databases.path("shop") + "/sql", "{\"query\": \"DELETE FROM item\", \"read_only\": false}");
+        String withoutTheTick = fetch(
+                "POST", databases.path("shop") + "/sql", "{\"query\": \"DELETE FROM item\", \"read_only\": false}");
         assertTrue(withoutTheTick.contains("25006"), withoutTheTick);
 
         open(SHOP + "/jobs");

@@ -160,7 +160,8 @@ class EveryConsolePageIT {
 
     @Test
     void givenNoProvider_whenTheConsoleHasAskedForProviders_thenItOffersNoSignIn() {
-        Awaitility.await("the answers about providers").until(() -> browser.run("""
+        Awaitility.await("the answers about providers")
+                .until(() -> browser.run("""
                         return performance.getEntriesByType('resource').filter(({name}) => name.endsWith('/providers')).length""").asInt() == 2);
         open("#/audit");
         browser.see(".audit", "");
@@ -169,7 +170,10 @@ class EveryConsolePageIT {
 
         browser.click("button", "Log out");
         browser.see("input[name=key]", "");
-        assertEquals("Log in", browser.run("return [...document.querySelectorAll('button')].map(one => one.textContent).join()").asText());
+        assertEquals(
+                "Log in",
+                browser.run("return [...document.querySelectorAll('button')].map(one => one.textContent).join()")
+                        .asText());
     }
 
     private void checkDialog(String button) {

@@ -74,7 +74,12 @@ class KeycloakIT {
         run(keycloak, blocks.pop());
         Path settings = Files.writeString(operator.resolve("sign-in.conf"), blocks.pop());
         DevProcess dev = DevProcess.start(
-                operator.resolve(".spg99"), Map.of("HOME", home.toString()), "--config", settings.toString(), "--http-port", port);
+                operator.resolve(".spg99"),
+                Map.of("HOME", home.toString()),
+                "--config",
+                settings.toString(),
+                "--http-port",
+                port);
         started.push(dev);
         run(operator, blocks.pop());
 
@@ -166,14 +171,22 @@ class KeycloakIT {
                 .directory(directory.toFile())
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile());
-        builder.environment().keySet().removeAll(List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME"));
-        builder.environment().putAll(Map.of(
-                "HOME", home.toString(),
-                "JAVA_HOME", System.getProperty("java.home"),
-                // Java takes its home directory from the system, and kcadm.sh stores its login there.
-                "KC_OPTS", "-XX:TieredStopAtLevel=1 -Duser.home=" + home,
-                "JAVA_OPTS_APPEND", "-XX:TieredStopAtLevel=1",
-                "PATH", home.resolve("operator") + File.pathSeparator + System.getenv("PATH")));
+        builder.environment()
+                .keySet()
+                .removeAll(List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME"));
+        builder.environment()
+                .putAll(Map.of(
+                        "HOME",
+                        home.toString(),
+                        "JAVA_HOME",
+                        System.getProperty("java.home"),
+                        // Java takes its home directory from the system, and kcadm.sh stores its login there.
+                        "KC_OPTS",
+                        "-XX:TieredStopAtLevel=1 -Duser.home=" + home,
+                        "JAVA_OPTS_APPEND",
+                        "-XX:TieredStopAtLevel=1",
+                        "PATH",
+                        home.resolve("operator") + File.pathSeparator + System.getenv("PATH")));
         return new Cli.Running(builder.start(), out, err);
     }
 

@@ -61,7 +61,10 @@ public final class OidcProvider implements AutoCloseable {
     /** Returns the options of {@code dev} that make this its provider for people. */
     public List<String> settings(String name) {
         String prefix = "-Dspg99.sign-in.providers." + name;
-        return List.of(prefix + ".issuer=" + issuer(), prefix + ".client-id=" + CLIENT_ID, prefix + ".client-secret-file=" + secretFile);
+        return List.of(
+                prefix + ".issuer=" + issuer(),
+                prefix + ".client-id=" + CLIENT_ID,
+                prefix + ".client-secret-file=" + secretFile);
     }
 
     /** Adds or changes a person, whose subject is {@code name} and whose verified address is {@code name@example.com}. */

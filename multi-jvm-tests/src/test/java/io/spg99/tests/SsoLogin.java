@@ -18,7 +18,9 @@ record SsoLogin(Cli.Running command) {
     private static final Pattern LINK = Pattern.compile("http\\S+/#/confirm-login/\\S+(?=\\s)");
 
     String awaitLink() {
-        return Awaitility.await("the link").until(this::link, Optional::isPresent).orElseThrow();
+        return Awaitility.await("the link")
+                .until(this::link, Optional::isPresent)
+                .orElseThrow();
     }
 
     private Optional<String> link() throws IOException {

@@ -35,8 +35,10 @@ final class ConsoleRoutes {
     List<Route> routes() {
 
         return List.of(
+                // A provider sends the browser back to this page, with parameters of its own choice.
                 Route.get("/", request -> file(request, files.own("index.html")))
-                        .open(),
+                        .open()
+                        .ignoringQuery(),
                 Route.post(SESSION, this::login).open().body(List.of("key", "link", "code", "state", "iss", "grant")),
                 Route.post(BrowserSignIn.BEGIN, this::beginSignIn).open().body(List.of("provider")),
                 Route.post(BrowserSignIn.LOGIN_CODES, signIn::confirm)

@@ -261,6 +261,9 @@ public final class HttpApi {
     }
 
     private static Map<String, String> query(Route route, HttpRequest request) {
+        if (route.ignoresQuery()) {
+            return Map.of();
+        }
         Map<String, String> query = new HashMap<>();
         for (Pair<String, String> parameter : request.getUri().query().toList()) {
             String name = parameter.first();

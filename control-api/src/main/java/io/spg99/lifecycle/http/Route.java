@@ -39,6 +39,8 @@ record Route(
         Optional<Limited> limited,
         Handler handler) {
 
+    private static final String ANY_PARAMETER = "*";
+
     enum Access {
         OPEN,
         /** Any key, including a branch key. */
@@ -145,6 +147,15 @@ record Route(
     Route query(String... parameters) {
         return new Route(
                 method, pattern, access, needs, List.of(parameters), body, isRaw, mayBeEmpty, limited, handler);
+    }
+
+    /** Accepts any query, and keeps it from the handler. */
+    Route ignoringQuery() {
+        return query(ANY_PARAMETER);
+    }
+
+    boolean ignoresQuery() {
+        return query.contains(ANY_PARAMETER);
     }
 
     Route body(List<String> fields) {

@@ -47,6 +47,15 @@ class ConsoleTest {
     }
 
     @Test
+    void givenAProvidersRedirect_whenItHasAnyParameters_thenItGetsThePage() {
+        for (String query : List.of("code=a&state=b&session_state=c&scope=d&scope=e", "error=access_denied")) {
+            TestApi.Answer page = browser("GET", "/?" + query, "");
+            assertEquals(200, page.status(), query);
+            assertEquals(browser("GET", "/", "").body(), page.body());
+        }
+    }
+
+    @Test
     void givenThePage_whenItsFilesAreAskedFor_thenEachIsThereAndNothingElseIsAllowed() {
         TestApi.Answer page = browser("GET", "/", "");
         assertTrue(page.header("Content-Security-Policy").startsWith("default-src 'none'; script-src 'self' 'sha256-"));

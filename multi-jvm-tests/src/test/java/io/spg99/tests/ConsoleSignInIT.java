@@ -378,6 +378,8 @@ class ConsoleSignInIT {
         assertFalse(browser.shows("nav .pages a", ""));
 
         cli.run("--profile", "work", "db", "branch", "demo/shop", "typed").good();
+        cli.run("--profile", "work", "dsn", "demo/typed", "--expires", "10m", "--read-only")
+                .good();
         Cli.Outcome parent = cli.run("--profile", "work", "dsn", "demo/shop");
         assertTrue(parent.exitCode() != 0, parent::toString);
     }

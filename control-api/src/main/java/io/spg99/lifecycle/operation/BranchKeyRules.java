@@ -24,7 +24,8 @@ import org.apache.pekko.Done;
 public final class BranchKeyRules {
 
     /** These keys may use only these fields, and the settings whose declarations allow it. */
-    private static final Set<String> FIELDS = Set.of("name", "start_immediately", "initial_scale", From.NAME);
+    private static final Set<String> FIELDS =
+            Set.of("name", "start_immediately", "initial_scale", From.NAME, "expires_in", "sql", "challenge");
 
     private BranchKeyRules() {}
 

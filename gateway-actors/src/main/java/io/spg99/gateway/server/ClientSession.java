@@ -817,7 +817,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private void abort(SqlError error) {
         noteLoss();
         if (protocol.takesFinalError()) {
-            fail(!pool.readOnly() && protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
+            fail(!pool.readOnly() && protocol.mayCommit() ? LoginWatch.commitUnknown(error) : error);
         } else {
             LOG.info("session {}: closed with the backend connection{}", connection.id, connection.inDatabase);
             end();

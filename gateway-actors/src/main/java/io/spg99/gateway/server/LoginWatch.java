@@ -56,6 +56,14 @@ final class LoginWatch {
         this.timer = timer;
     }
 
+    /** Returns the error for a session that ends during a possible commit. If its login has ended, the error says so. */
+    static SqlError commitUnknown(SqlError cause) {
+        SqlError usual = ClientRelay.COMMIT_UNKNOWN;
+        return cause.equals(EXPIRED) || cause.equals(REVOKED)
+                ? new SqlError(usual.sqlState(), usual.message() + "; " + cause.message(), usual.hint() + " " + HINT)
+                : usual;
+    }
+
     /** @param loop the session's event loop, on which this is called */
     void add(ClientSession session, TemporaryLogin login, EventExecutor loop) {
         long leftMillis =

@@ -192,8 +192,10 @@ class JobSignInIT {
     void givenGrantsOfADatabaseAndATenant_whenThoseAreDeleted_thenTheGrantsAreDeletedToo() throws Exception {
         run("tenant create brief").good();
         run("db create brief/main --wait").good();
-        run("grant create of-database --provider github --claim a=b --branches-of brief/main").good();
-        run("grant create of-tenant --provider github --claim a=b --tenant brief").good();
+        run("grant create of-database --provider github --claim a=b --branches-of brief/main")
+                .good();
+        run("grant create of-tenant --provider github --claim a=b --tenant brief")
+                .good();
 
         run("db delete brief/main --yes --wait").good();
         Awaitility.await().until(() -> dev.api().get("/v2/grants/of-database").status() == 404);

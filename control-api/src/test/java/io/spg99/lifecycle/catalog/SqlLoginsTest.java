@@ -203,6 +203,8 @@ class SqlLoginsTest {
         assertTrue(find(login.user()).isPresent());
         now.set(login.expiresAt());
         assertEquals(Optional.empty(), find(login.user()));
+        // Otherwise the catalog's closing waits for the open questions.
+        door.open();
     }
 
     @Test

@@ -168,8 +168,8 @@ class OpenApiTest {
         String words = consoleFile("words-en.js") + consoleFile("words-activity.js");
         // Those of statements are not logged, nor is who joins or signs in with a token instead of a key.
         // A sleep has an event of its own.
-        Set<String> unlogged =
-                Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode", "signIn", "sleepDatabaseIfUnused");
+        Set<String> unlogged = Set.of(
+                "runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode", "signIn", "sleepDatabaseIfUnused");
         DOCUMENT.get("paths")
                 .forEach(path -> path.properties().stream()
                         .filter(operation -> !operation.getKey().equals("get"))

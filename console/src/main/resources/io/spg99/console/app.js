@@ -190,6 +190,7 @@ function leave() {
   page?.close();
   page = undefined;
   forgetSession();
+  document.querySelectorAll('dialog').forEach((dialog) => dialog.remove());
   session = 'out';
   update();
 }
@@ -307,13 +308,16 @@ function keepFocus() {
 
 let drawn = true;
 
+/** Dialogs come after this, so that the choice of a grant survives the first drawing of the login. */
+const pageEnd = document.body.appendChild(document.createComment(''));
+
 /** Several changes are drawn together. */
 function draw() {
   if (drawn) {
     drawn = false;
     requestAnimationFrame(() => {
       drawn = true;
-      render(view(), document.body);
+      render(view(), document.body, { renderBefore: pageEnd });
       revealCurrentLinks();
       showTitle();
       keepFocus();

@@ -132,7 +132,12 @@ class ConsoleSignInIT {
     }
 
     private void choose(String name, String value) {
-        browser.click("dialog select[name=%s] option[value='%s']".formatted(name, value), "");
+        String css = "dialog select[name=" + name + "]";
+        browser.see(css, "");
+        browser.run("""
+                const field = document.querySelector(arguments[0]);
+                field.value = arguments[1];
+                field.dispatchEvent(new Event('input', {bubbles: true}))""", css, value);
     }
 
     private void check(String where) throws IOException {
@@ -287,9 +292,12 @@ class ConsoleSignInIT {
     void givenAnOpenConsole_whenItsPersonIsRevoked_thenItSaysSoAndReturnsToThePageAfterANewSignIn() throws IOException {
         signIn("", "returner", "readers");
         browser.see("h1", "Databases");
+        browser.click("button", "Search");
+        browser.see("dialog a", "shop");
         assertEquals(200, dev.api().delete("/v2/people/returner@example.com").status());
         open("#/tenants");
         browser.see(".login .problem", "Your session has ended.");
+        assertFalse(browser.shows("dialog", ""));
         browser.click("button", "Sign in with company");
         provider.signIn(browser, "returner");
         browser.see("h1", "Tenants");

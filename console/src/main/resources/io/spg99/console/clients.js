@@ -146,7 +146,7 @@ export class ClientsPage {
     const tags = mode ? [t(mode), ...client.pinned] : client.pinned;
     return [
       client.application_name || html`<span class="hint">${t('client_unnamed')}</span>`,
-      client.person ? html`${client.person} <small>${client.role}</small>` : client.role,
+      client.person ? html`${client.person} <small class="line">${client.role}</small>` : client.role,
       client.address,
       html`${t(`client_${client.state}`)} ${tags.map((tag) => html`<span class="tag">${tag}</span> `)}`,
       timeView(client.connected_at),

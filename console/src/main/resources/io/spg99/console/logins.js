@@ -13,7 +13,7 @@ import { t } from './words.js';
 
 const LIFETIMES = ['1h', '8h', '1d', '7d', '30d'];
 
-const HEADINGS = ['login_holder', 'user', 'sql_access', 'expires', 'actions'];
+const HEADINGS = ['login_holder', 'sql_access', 'expires', 'actions'];
 
 /** @param {string} path of the database @param {(login: Login & {password: string}) => void} created */
 export function askForLogin(path, created) {
@@ -62,8 +62,7 @@ export class LoginList {
   /** @param {Login} login */
   row(login) {
     return [
-      login.person ?? login.key_name,
-      html`<code>${login.user}</code>`,
+      html`${login.person ?? login.key_name} <small><code>${login.user}</code></small>`,
       sqlText(login.sql),
       html`<time datetime=${login.expires_at} title=${ago(login.expires_at)}>${moment(login.expires_at)}</time>`,
       html`<button class="quiet small bad" aria-label="${t('revoke')}: ${login.user}" @click=${() => this.askToRevoke(login)}>${t('revoke')}</button>`,

@@ -30,6 +30,9 @@ public final class ApiPort {
     /** Connections beyond the limit and its reserve that are accepted, only to be told so. */
     private static final int MOST_REFUSED = 256;
 
+    /** A provider's redirect carries a code, which can exceed Pekko's default of 2,048 characters. */
+    private static final int LONGEST_URI = 4096;
+
     private final AtomicReference<HttpApi> api;
     private final ServerBinding binding;
 
@@ -62,6 +65,7 @@ public final class ApiPort {
         return http.withServerHeader(Optional.empty())
                 .withMaxConnections(MOST_CONNECTIONS + (int) Shares.usualReserve(MOST_CONNECTIONS) + MOST_REFUSED)
                 .withRemoteAddressAttribute(true)
+                .withParserSettings(http.getParserSettings().withMaxUriLength(LONGEST_URI))
                 .withParsingErrorHandler(ParseErrors.class.getName())
                 .withTerminationDeadlineExceededResponse(Responses.outcomeUnknown("the server stopped"))
                 .withTimeouts(http.getTimeouts()

@@ -48,7 +48,8 @@ class ConsoleTest {
 
     @Test
     void givenAProvidersRedirect_whenItHasAnyParameters_thenItGetsThePage() {
-        for (String query : List.of("code=a&state=b&session_state=c&scope=d&scope=e", "error=access_denied")) {
+        String longCode = "code=" + "a".repeat(3500);
+        for (String query : List.of(longCode + "&state=b&session_state=c&scope=d&scope=e", "error=access_denied")) {
             TestApi.Answer page = browser("GET", "/?" + query, "");
             assertEquals(200, page.status(), query);
             assertEquals(browser("GET", "/", "").body(), page.body());

@@ -293,7 +293,7 @@ class ConsoleSignInIT {
         signIn("", "returner", "readers");
         browser.see("h1", "Databases");
         browser.click("button", "Search");
-        browser.see("dialog a", "shop");
+        browser.see("dialog li", "shop");
         assertEquals(200, dev.api().delete("/v2/people/returner@example.com").status());
         open("#/tenants");
         browser.see(".login .problem", "Your session has ended.");

@@ -11,6 +11,11 @@ import './words-access.js';
 
 const ROLE = 'role:';
 
+/** A narrow column breaks an address before its @, and not inside a word. @param {string} person */
+export function personView(person) {
+  return person.split(/(?=@)/).map((part) => html`${part}<wbr />`);
+}
+
 /** @param {Rights} rights */
 export function scopeText(rights) {
   return rights.database ? t('branches_of', rights) : (rights.tenant ?? t(`sc_${rights.scope}`));

@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, post, remove } from './api.js';
 import { ago, moment } from './format.js';
-import { limitsText, permissionsText, RightsFields, scopeText } from './key-rights.js';
+import { limitsText, permissionsText, personView, RightsFields, scopeText } from './key-rights.js';
 import { holder, mayCreateKeys, mayRevokeKeys } from './rights.js';
 import { ask, byKey, copyButton, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
@@ -62,7 +62,7 @@ export class KeysPage {
   /** @param {Key} key */
   rowView(key) {
     return html`<tr>
-      <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing} <small class="line">${key.person}</small></td>
+      <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing} <small class="line">${personView(key.person ?? '')}</small></td>
       <td>${scopeText(key)}</td>
       <td data-name=${t('permissions')}>${permissionsText(key)} <small class="line">${limitsText(key)}</small></td>
       <td class="wide" title=${moment(key.last_used_at)}>${ago(key.last_used_at)}</td>

@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { remove } from './api.js';
 import { ago, count, duration, moment } from './format.js';
 import { askToCreateGrant, askToDeleteGrant, claimsView } from './grants.js';
-import { limitsText, permissionsText, scopeText } from './key-rights.js';
+import { limitsText, permissionsText, personView, scopeText } from './key-rights.js';
 import { PagedList } from './paged-list.js';
 import { poll } from './polling.js';
 import { holder, mayCreateKeys, mayDeleteGrants, mayRevokeKeys } from './rights.js';
@@ -80,7 +80,7 @@ export class PeoplePage {
     const used = latest(keys.map((key) => key.last_used_at));
     const ends = latest(keys.map((key) => key.expires_at));
     return [
-      html`<a href="#/audit?${new URLSearchParams({ person })}" title=${t('person_audit')}>${person}</a>
+      html`<a href="#/audit?${new URLSearchParams({ person })}" title=${t('person_audit')}>${personView(person)}</a>
         ${person === holder().person ? html`<span class="tag hint">${t('you')}</span>` : nothing} <small title=${subject}>${issuer}</small>`,
       html`${[...new Set(keys.map(({ grant }) => grant))].join(', ')} <small>${keys[0]?.run}</small>`,
       count(logins),

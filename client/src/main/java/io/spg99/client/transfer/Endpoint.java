@@ -144,6 +144,11 @@ public final class Endpoint {
         return get("user");
     }
 
+    /** Returns the role of the sessions on SPG99. The user of an owner's login that ends is its ID, a dot and that role. */
+    public String role() {
+        return user().replaceFirst("^spg99_\\p{XDigit}+\\.", "");
+    }
+
     public Optional<String> password() {
         return Optional.ofNullable(parameters.get("password"));
     }

@@ -152,7 +152,7 @@ public final class Target implements AutoCloseable {
     }
 
     public String owner() {
-        return endpoint.user();
+        return endpoint.role();
     }
 
     /** Records that the database follows its source. The mark stays, and no retry replaces the database. */

@@ -66,7 +66,7 @@ public final class Export {
             Sql.execute(before, "SET ROLE NONE");
             // Keeps the database's event triggers from firing.
             Sql.execute(changes, "SET session_replication_role = replica");
-            String roles = ExportedRoles.write(changes, branch.user());
+            String roles = ExportedRoles.write(changes, branch.role());
             OwnerInheritance.takeAll(changes);
             // A table's owner can have revoked its own right to read it.
             Sql.execute(changes, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
@@ -81,7 +81,7 @@ public final class Export {
             List<String> arguments = List.of(
                     "--format=custom",
                     "--snapshot=" + snapshot,
-                    "--role=" + branch.user(),
+                    "--role=" + branch.role(),
                     "--no-subscriptions",
                     "--no-sync",
                     "--file=" + file.partial());

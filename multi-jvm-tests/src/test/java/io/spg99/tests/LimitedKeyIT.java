@@ -49,7 +49,7 @@ class LimitedKeyIT {
             "'scope':'global','permissions':['can_create_tenant','can_create_db','can_scale','can_delete']";
 
     /** The operations that refuse even the strongest limited key. */
-    private static final Set<String> REFUSED = Set.of("createKey", "createNodeToken", "getCredentials", "recoverKey");
+    private static final Set<String> REFUSED = Set.of("createGrant", "putGrant", "createKey", "createNodeToken", "getCredentials", "recoverKey");
 
     /** The operations that show a password to other keys, or that run SQL, with bodies that they must accept. */
     private static final Map<String, String> ACCEPTED = Map.ofEntries(
@@ -358,7 +358,8 @@ class LimitedKeyIT {
         try (Connection session = connect(login)) {
             assertEquals("(1)", FirstColumn.text(session, ROWS));
         }
-        assertRefused(new Login(login.user(), login.password(), "app"));
+        Login ofParent = new Login(login.user(), login.password(), "app");
+        assertEquals("42501", assertThrows(SQLException.class, () -> connect(ofParent).close()).getSQLState());
         assertEquals(
                 403, send(key, "GET", shop.path("app") + "/credentials", "").statusCode());
         assertEquals(

@@ -200,6 +200,11 @@ final class SqlRun {
         }
         if (error.field('C').equals(SqlErrors.RESOLUTION_UNKNOWN) && isFatal(error)) {
             // The Gateway says this whenever a commit is possible. Here it is known whether one was requested.
+            // If the session's login has ended, the message says so after a semicolon, and a retry would not help.
+            String[] parts = error.field('M').split("; ", 2);
+            if (parts.length == 2) {
+                fail(Failure.own("57P01", parts[1], "Get a new login or a new API key."));
+            }
             lost("the Gateway reports: " + error.field('M'));
             return;
         }

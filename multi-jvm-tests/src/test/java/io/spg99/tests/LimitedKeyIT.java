@@ -49,7 +49,8 @@ class LimitedKeyIT {
             "'scope':'global','permissions':['can_create_tenant','can_create_db','can_scale','can_delete']";
 
     /** The operations that refuse even the strongest limited key. */
-    private static final Set<String> REFUSED = Set.of("createGrant", "putGrant", "createKey", "createNodeToken", "getCredentials", "recoverKey");
+    private static final Set<String> REFUSED =
+            Set.of("createGrant", "putGrant", "createKey", "createNodeToken", "getCredentials", "recoverKey");
 
     /** The operations that show a password to other keys, or that run SQL, with bodies that they must accept. */
     private static final Map<String, String> ACCEPTED = Map.ofEntries(
@@ -129,7 +130,10 @@ class LimitedKeyIT {
         Map<String, String> answers = walk(key, stored);
 
         Set<Login> logins = new HashSet<>();
-        answers.values()
+        // The API's document has an example of a DSN.
+        answers.entrySet().stream()
+                .filter(answer -> !answer.getKey().equals("getDescription"))
+                .map(Map.Entry::getValue)
                 .forEach(answer -> DSN.matcher(answer)
                         .results()
                         .forEach(dsn -> logins.add(new Login(dsn.group(1), dsn.group(2), dsn.group(3)))));
@@ -359,7 +363,10 @@ class LimitedKeyIT {
             assertEquals("(1)", FirstColumn.text(session, ROWS));
         }
         Login ofParent = new Login(login.user(), login.password(), "app");
-        assertEquals("42501", assertThrows(SQLException.class, () -> connect(ofParent).close()).getSQLState());
+        assertEquals(
+                "42501",
+                assertThrows(SQLException.class, () -> connect(ofParent).close())
+                        .getSQLState());
         assertEquals(
                 403, send(key, "GET", shop.path("app") + "/credentials", "").statusCode());
         assertEquals(

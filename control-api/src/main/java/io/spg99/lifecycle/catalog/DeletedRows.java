@@ -95,6 +95,7 @@ public final class DeletedRows {
         String tenantId = one(connection, hide, TEXT, databaseId);
         update(connection, "DELETE FROM catalog.sign_in_grant WHERE database_id = ?", databaseId);
         update(connection, "DELETE FROM catalog.api_key WHERE database_id = ?", databaseId);
+        update(connection, "DELETE FROM catalog.sql_login WHERE database_id = ?", databaseId);
         Tenants.removeIfEmpty(connection, tenantId);
         UsageRows.end(connection, databaseId, now);
         OperationRows.cancelThoseOfOthers(connection, databaseId);

@@ -190,6 +190,18 @@ class DeletedDatabasesTest {
     }
 
     @Test
+    void anUndeleteBringsNoLoginBack() {
+        String shop = tenant("lent") + "/dbs/shop";
+        create(shop);
+        String user = send(201, "POST", shop + "/logins").text("user");
+
+        send(202, "DELETE", shop);
+        send(200, "POST", shop + "/undelete");
+
+        assertEquals(Optional.empty(), get(CATALOG.directory().find(user, "shop")));
+    }
+
+    @Test
     void aDeletedTenantComesBackWithItsPasswordAndTheHeirOfItsNameSeesNothingOfIt() {
         String tenant = tenant("gone");
         String login = send(200, "GET", tenant + "/credentials").body();

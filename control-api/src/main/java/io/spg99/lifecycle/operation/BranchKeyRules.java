@@ -124,6 +124,10 @@ public final class BranchKeyRules {
         }
         List<Fact> rights = Checks.ofKey(key);
         Checks.require(Action.RESET, rights);
+        if (!key.isBranchKey()) {
+            // The holder may know the target's password. Unlike other keys, a limited one cannot read by can_create_db.
+            SqlNeed.READING_ALL.requireOfLimited(key, "a reset from another database");
+        }
         return catalog.keyBranches()
                 .find(targetId)
                 .thenCompose(branch -> branch.isEmpty()

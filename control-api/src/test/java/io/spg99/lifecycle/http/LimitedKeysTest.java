@@ -181,6 +181,19 @@ class LimitedKeysTest {
     }
 
     @Test
+    void givenAKeyThatCannotReadEverything_thenItCopiesNoRowsIntoAnotherDatabase() {
+        String known = TENANT + "/dbs/known";
+        expect(201, API, "PUT", known, "{}");
+        for (String sql : List.of("none", "role:app")) {
+            TestApi key = key(ALL + ",'sql':'" + sql + "'");
+
+            TestApi.Answer refusal = expect(403, key, "POST", known + "/restore", "{'from':{'database':'app'}}");
+
+            assertEquals(sql, refusal.json().at("/details/sql").asText());
+        }
+    }
+
+    @Test
     void aLimitedKeyRevokesItself_butNoOtherKey() {
         String other = key("'sql':'none'").get("/v2/keys/current").text("id");
         for (String fields : List.of(

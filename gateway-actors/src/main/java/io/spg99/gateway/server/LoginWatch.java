@@ -95,14 +95,15 @@ final class LoginWatch {
                 sessions.values().stream().map(watched -> watched.login().id()).collect(toSet());
         CompletableFuture<?> unused = CompletableFuture.completedFuture(asked)
                 .thenCompose(directory::validLogins)
+                .thenAccept(valid -> endInvalid(asked, valid))
+                // The limit applies to a copy, so a late answer of an overloaded catalog still ends the sessions.
+                .copy()
                 .orTimeout(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                .whenComplete((valid, failure) -> {
+                .whenComplete((ended, failure) -> {
                     asking.set(false);
                     askLater();
                     boolean failedBefore = failing.getAndSet(failure != null);
-                    if (failure == null) {
-                        endInvalid(asked, valid);
-                    } else if (!failedBefore) {
+                    if (failure != null && !failedBefore) {
                         LOG.warn("cannot check for revoked logins, will retry: reason={}", failure.toString());
                     }
                 });

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
@@ -72,6 +73,9 @@ final class GatewayFixture {
 
     /** The logins that end, by user. They have the same password. */
     final Map<String, TenantDirectory.Tenant> logins = new ConcurrentHashMap<>();
+
+    /** Each question about valid logins is answered when its stage from here completes. */
+    volatile Supplier<CompletionStage<?>> delayOfValidLogins = () -> CompletableFuture.completedFuture(true);
 
     GatewayFixture(TestPostgres postgres, String overrides) throws Exception {
         this(postgres, overrides, (actors, databases) -> databases);
@@ -180,9 +184,11 @@ final class GatewayFixture {
             public CompletionStage<Set<String>> validLogins(Set<String> ids) {
                 return directoryDown
                         ? down()
-                        : CompletableFuture.completedFuture(logins.keySet().stream()
-                                .flatMap(user -> TemporaryLogin.idIn(user).stream())
-                                .collect(Collectors.toSet()));
+                        : delayOfValidLogins
+                                .get()
+                                .thenApply(now -> logins.keySet().stream()
+                                        .flatMap(user -> TemporaryLogin.idIn(user).stream())
+                                        .collect(Collectors.toSet()));
             }
 
             @Override

@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /** How a Gateway treats logins that end. This server cannot enforce read-only sessions: SqlLoginsIT has readers. */
@@ -84,6 +86,21 @@ class TemporaryLoginsTest extends RolesFixture {
         assertEquals("1", query(other, "SELECT 1"));
         other.close();
         await("that nothing is watched", () -> gateway.server.watchedSessions() == 0);
+    }
+
+    @Test
+    void givenACatalogThatAnswersOnlyAfterTheNextQuestion_whenALoginIsRevoked_thenItsSessionEnds() throws Exception {
+        AtomicReference<CompletableFuture<Boolean>> latest = new AtomicReference<>(new CompletableFuture<>());
+        gateway.delayOfValidLogins = () -> {
+            latest.getAndSet(new CompletableFuture<>()).complete(true);
+            return latest.get();
+        };
+        String user = login(OWNER, LONG, false);
+        Connection session = connect(user);
+
+        gateway.logins.remove(user);
+
+        await("the end of the session", () -> !session.isValid(HANG_SECONDS));
     }
 
     @Test

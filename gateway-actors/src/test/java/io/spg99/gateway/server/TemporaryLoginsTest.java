@@ -20,6 +20,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a Gateway treats logins that end. This server cannot enforce read-only sessions: SqlLoginsIT has readers. */
 class TemporaryLoginsTest extends RolesFixture {
@@ -103,8 +105,12 @@ class TemporaryLoginsTest extends RolesFixture {
         await("the end of the session", () -> !session.isValid(HANG_SECONDS));
     }
 
-    @Test
-    void givenAStatementThatCatchesCancellations_whenItsLoginIsRevoked_thenItsBackendEnds() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"LOGIN", "NOLOGIN", "CONNECTION LIMIT 1"})
+    void givenAStatementThatCatchesCancellations_whenItsLoginIsRevoked_thenItsBackendEnds(String change)
+            throws Exception {
+        // On the platform, the owner gets each role that it creates.
+        postgres.admin("GRANT " + web + " TO " + OWNER);
         String user = login(web, LONG, false);
         Connection session = connect(user);
         Future<?> running = background.submit(() -> assertFails("57P01", "was revoked", () -> execute(session, """
@@ -112,6 +118,7 @@ class TemporaryLoginsTest extends RolesFixture {
                     BEGIN PERFORM pg_sleep(600); EXCEPTION WHEN query_canceled THEN NULL; END;
                 END LOOP; END $$""")));
         await("the statement", () -> sleepers() == 1);
+        postgres.admin("ALTER ROLE " + web + " " + change);
 
         gateway.logins.remove(user);
 

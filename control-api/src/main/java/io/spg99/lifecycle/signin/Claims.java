@@ -16,8 +16,15 @@ public final class Claims {
     private static final String EMAIL = "email";
     private static final String VERIFIED = "email_verified";
 
-    /** Every token of a provider, or nearly every one, has the same value in these claims. */
-    private static final Set<String> COMMON = Set.of("iss", "aud", "azp", "typ", "ver", VERIFIED);
+    /**
+     * Nearly all tokens of a provider have the same values in the claims of the first line. Anybody can get any value of
+     * the others from GitHub or GitLab, with a repository of their own.
+     */
+    private static final Set<String> COMMON = Set.of("""
+            iss aud azp typ ver email_verified
+            base_ref deployment_tier environment environment_action environment_protected event_name head_ref
+            pipeline_source project_visibility ref ref_path ref_protected ref_type repository_visibility run_attempt
+            run_number runner_environment sha user_access_level workflow""".split("\\s+"));
 
     /** The run of a job at GitHub, GitLab and Kubernetes. */
     private static final List<String> RUN = List.of("run_id", "job_id", "kubernetes.io.pod.name");

@@ -261,6 +261,7 @@ class SignInTest {
             'provider':'jobs'                                                         | only some tokens have
             'provider':'jobs','claims':{}                                             | only some tokens have
             'provider':'jobs','claims':{'iss':'x','aud':'y'}                          | only some tokens have
+            'provider':'jobs','claims':{'ref':'refs/heads/main','environment':'live'} | only some tokens have
             'provider':'jobs','claims':{'a':['x','y']}                                | one value
             'provider':'jobs','claims':{'a':' '}                                      | one value
             'provider':'jobs','claims':{'a':'\\u0000'}                                 | one value

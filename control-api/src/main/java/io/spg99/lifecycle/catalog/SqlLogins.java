@@ -34,8 +34,11 @@ public final class SqlLogins {
 
     public static final Duration LONGEST_LIFETIME = Duration.ofDays(30);
 
-    /** A script that asks for a login in a loop must not fill the catalog. */
+    /** A script that asks for a login in a loop must not fill the catalog. All keys of a person or job count as one. */
     static final int MOST_PER_KEY = 20_000;
+
+    /** So many for one database are never refused, because each run over thousands of databases makes one for each. */
+    private static final int ALWAYS_PER_DATABASE = 100;
 
     /** A login is handed out again for this long, so whoever gets it has most of its lifetime left. */
     private static final Duration REUSED_FOR = Duration.ofHours(1);
@@ -127,9 +130,32 @@ public final class SqlLogins {
                 end);
         String password = secrets.password();
         return sql.ofTenant(database.tenantId()).transaction(connection -> {
+            requireRoom(connection, key, database.databaseId(), now);
             insert(connection, login, Secrets.verifier(password, secrets.salt()), database.databaseId());
             return new Issued(login, new Credentials(login.user(), password));
         });
+    }
+
+    private static void requireRoom(Connection connection, ApiKey key, String databaseId, Instant now)
+            throws SQLException {
+        if (count(connection, held(key, now).and("l.database_id = ?", databaseId)) >= ALWAYS_PER_DATABASE
+                && count(connection, held(key, now)) >= MOST_PER_KEY) {
+            throw new CatalogLimit((key.signIn().isPresent() ? "this person or job" : "this key")
+                    + " has reached the limit of " + MOST_PER_KEY
+                    + " logins: revoke some, or give new ones a shorter lifetime");
+        }
+    }
+
+    private static Conditions held(ApiKey key, Instant now) {
+        Conditions valid = new Conditions().and("l.expires_at > ?", now);
+        return key.signIn()
+                .map(who -> valid.and(
+                        "k.grant_id IS NOT NULL AND k.issuer = ? AND k.subject = ?", who.issuer(), who.subject()))
+                .orElseGet(() -> valid.and("l.key_id = ?", key.id()));
+    }
+
+    private static long count(Connection connection, Conditions wanted) throws SQLException {
+        return one(connection, "SELECT count(*)" + FROM + wanted.where(), Queries.NUMBER, wanted.values());
     }
 
     private static void insert(Connection connection, Login login, String verifier, String databaseId)
@@ -140,11 +166,6 @@ public final class SqlLogins {
         }
         if (!exists(connection, "SELECT FROM catalog.api_key WHERE id = ? FOR KEY SHARE", login.keyId())) {
             throw new CatalogConflict("the key was revoked during this request");
-        }
-        String count = "SELECT count(*) FROM catalog.sql_login WHERE key_id = ? AND expires_at > ?";
-        if (one(connection, count, Queries.NUMBER, login.keyId(), login.createdAt()) >= MOST_PER_KEY) {
-            throw new CatalogLimit("this key has reached the limit of " + MOST_PER_KEY
-                    + " logins: revoke some, or give new ones a shorter lifetime");
         }
         update(
                 connection,

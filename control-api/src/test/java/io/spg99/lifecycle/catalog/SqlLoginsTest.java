@@ -27,6 +27,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -49,6 +50,7 @@ class SqlLoginsTest {
 
     private Door door;
     private Catalog catalog;
+    private Tenant tenant;
     private DatabaseSpec app;
     private ApiKey key;
 
@@ -72,19 +74,24 @@ class SqlLoginsTest {
                 new MasterKey(RANDOM.generateSeed(MasterKey.BYTES), RANDOM),
                 RANDOM,
                 time.withZone(ZoneOffset.UTC));
-        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        tenant = get(catalog.tenants().create("demo")).tenant();
+        app = database("app");
+        key = key(Optional.empty());
+    }
+
+    private DatabaseSpec database(String name) {
         Secrets secrets = new Secrets(RANDOM);
-        app = new DatabaseSpec(
+        DatabaseSpec database = new DatabaseSpec(
                 secrets.id(),
-                "app",
+                name,
                 tenant.id(),
                 tenant.name(),
                 tenant.pgUser(),
                 Profile.L1,
                 secrets.id(),
                 new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION));
-        get(catalog.databases().add(app));
-        key = key(Optional.empty());
+        get(catalog.databases().add(database));
+        return database;
     }
 
     @AfterEach
@@ -101,6 +108,14 @@ class SqlLoginsTest {
         return get(catalog.apiKeys()
                         .create("k", Scope.ACCOUNT, Optional.empty(), Set.of(Permission.CAN_CREATE_DB), expiry))
                 .key();
+    }
+
+    private ApiKey signIn(String subject) {
+        Grant.Terms terms = new Grant.Terms(
+                "jobs", Map.of("repository_id", "1"), Scope.ACCOUNT, Optional.empty(), Optional.empty(), Optional.empty(),
+                Set.of(), new ApiKey.Limits(SqlAccess.READ, false), Duration.ofHours(1));
+        Grant grant = get(catalog.grants().put("ci", terms)).grant();
+        return get(catalog.signIns().forJob(new Person("issuer", subject, subject, Optional.empty()), grant)).key();
     }
 
     private SqlLogins.Login create(ApiKey creator, SqlAccess access, Duration lifetime) {
@@ -244,6 +259,28 @@ class SqlLoginsTest {
         create(key(Optional.empty()), SqlAccess.READ, MINUTE);
         now.set(now.get().plus(MINUTE));
         create(key, SqlAccess.READ, MINUTE);
+    }
+
+    @Test
+    void givenAKeyThatHasUsedThousandsOfDatabases_thenItStillGetsALoginForTheNext() {
+        copies(SqlLogins.MOST_PER_KEY);
+        DatabaseSpec next = database("next");
+
+        SqlLogins.Issued issued = get(catalog.sqlLogins().shared(key, next, SqlAccess.READ));
+
+        assertTrue(find(issued.login().user()).isPresent());
+    }
+
+    @Test
+    void givenAJobAtItsLimit_whenItSignsInAgain_thenItsNewKeyIsRefusedToo() {
+        key = signIn("greedy");
+        copies(SqlLogins.MOST_PER_KEY);
+
+        assertInstanceOf(
+                CatalogLimit.class,
+                assertThrows(CompletionException.class, () -> create(signIn("greedy"), SqlAccess.READ, MINUTE))
+                        .getCause());
+        create(signIn("other"), SqlAccess.READ, MINUTE);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -102,6 +103,7 @@ class RecoveryIT {
         long safe;
         Instant beforeDelete;
         JsonNode key;
+        JsonNode login;
         JsonNode branch;
         String authority;
         String password;
@@ -116,6 +118,7 @@ class RecoveryIT {
             authority = Files.readString(Path.of(dev.get("gateway_ca")));
             create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
             key = create(dev, "/v2/keys", "{\"name\":\"deploy\"}");
+            login = create(dev, DATABASES + "/app/logins", "{}");
             create(dev, DATABASES, "{\"name\":\"unused\",\"locale\":\"de\",\"sql_managed\":true}");
             create(dev, DATABASES, "{\"name\":\"asleep\",\"logical_replication\":true}");
             sql(dev, "asleep", "CREATE TABLE t AS SELECT 7 AS x; CREATE ROLE clerk LOGIN PASSWORD 'pencil'");
@@ -173,6 +176,15 @@ class RecoveryIT {
             ApiClient withKey =
                     new ApiClient(dev.get("api_url"), key.path("secret").asText());
             assertEquals(200, withKey.get("/v2/tenants/acme").status());
+            // The recovered catalog could lack the revocation of this login.
+            SQLException ended = assertThrows(
+                    SQLException.class,
+                    () -> sql(
+                            dev.jdbcUrl(),
+                            login.path("user").asText(),
+                            login.path("password").asText(),
+                            "SELECT 1"));
+            assertEquals("28P01", ended.getSQLState(), ended::toString);
             ledger.verify(dev.jdbcUrl(), safe, Long.MAX_VALUE);
             assertEquals("clerk", sql(dev.jdbcUrl("asleep"), "clerk", "pencil", "SELECT current_user"));
             assertEquals("0", sql(dev, "asleep", "SELECT count(*) FROM t"));

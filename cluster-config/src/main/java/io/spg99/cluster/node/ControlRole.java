@@ -131,6 +131,10 @@ final class ControlRole {
             AdminAccess.requireCatalog(settings.data());
         }
         ensureKey(settings.secrets().apiKey());
+        catalog.people()
+                .revokeAllAfterRecovery(settings.member().recovery())
+                .toCompletableFuture()
+                .join();
         health.watch(catalog, databases);
         ApiServices services = new ApiServices(
                 catalog,

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 
 /** The people and CI jobs that have access. They have no rows of their own: their keys name them. */
 public final class People {
@@ -110,6 +112,24 @@ public final class People {
                                     new Revoked(one.keys() + other.keys(), one.logins() + other.logins()));
                 })
                 .thenCompose(revoked -> directory.expiredEverywhere().thenApply(done -> revoked));
+    }
+
+    /**
+     * Ends all sign-ins and all logins, once for each recovery of the platform. A recovered catalog can be older than a
+     * revocation, and everybody who still has access can get it again.
+     */
+    public CompletionStage<Done> revokeAllAfterRecovery(int recovery) {
+        if (recovery == 0) {
+            return completedStage(Done.getInstance());
+        }
+        return directory.change(sql, connection -> {
+            if (update(connection, "INSERT INTO catalog.handled_recovery VALUES (?) ON CONFLICT DO NOTHING", recovery)
+                    > 0) {
+                update(connection, "DELETE FROM catalog.grant_choice");
+                update(connection, "DELETE FROM catalog.api_key WHERE grant_id IS NOT NULL");
+                update(connection, "DELETE FROM catalog.sql_login");
+            }
+        });
     }
 
     private Revoked revoke(Connection connection, Subject who, boolean mayRevokeGlobal) throws SQLException {

@@ -44,5 +44,8 @@ BEGIN
         code_expires_at  timestamptz
     );
 
+    -- The recoveries of the platform after which all sign-ins and logins were ended.
+    CREATE TABLE catalog.handled_recovery (number integer PRIMARY KEY);
+
     CREATE INDEX api_key_subject ON catalog.api_key (issuer, subject) WHERE grant_id IS NOT NULL;
 END $$;

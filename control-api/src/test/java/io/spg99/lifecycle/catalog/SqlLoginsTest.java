@@ -112,10 +112,18 @@ class SqlLoginsTest {
 
     private ApiKey signIn(String subject) {
         Grant.Terms terms = new Grant.Terms(
-                "jobs", Map.of("repository_id", "1"), Scope.ACCOUNT, Optional.empty(), Optional.empty(), Optional.empty(),
-                Set.of(), new ApiKey.Limits(SqlAccess.READ, false), Duration.ofHours(1));
+                "jobs",
+                Map.of("repository_id", "1"),
+                Scope.ACCOUNT,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Set.of(),
+                new ApiKey.Limits(SqlAccess.READ, false),
+                Duration.ofHours(1));
         Grant grant = get(catalog.grants().put("ci", terms)).grant();
-        return get(catalog.signIns().forJob(new Person("issuer", subject, subject, Optional.empty()), grant)).key();
+        return get(catalog.signIns().forJob(new Person("issuer", subject, subject, Optional.empty()), grant))
+                .key();
     }
 
     private SqlLogins.Login create(ApiKey creator, SqlAccess access, Duration lifetime) {
@@ -207,6 +215,20 @@ class SqlLoginsTest {
 
         assertEnded(login);
         assertEquals(0, rows());
+    }
+
+    @Test
+    void givenARecovery_thenOnlyTheFirstStartAfterItEndsTheLoginsAndSignIns() {
+        ApiKey signedIn = signIn("job");
+        SqlLogins.Login before = create(key, SqlAccess.OWNER, MINUTE);
+        get(catalog.people().revokeAllAfterRecovery(1));
+        SqlLogins.Login after = create(key, SqlAccess.OWNER, MINUTE);
+
+        get(catalog.people().revokeAllAfterRecovery(1));
+
+        assertEnded(before);
+        assertEquals(Optional.empty(), get(catalog.apiKeys().findValid(signedIn.id())));
+        assertTrue(find(after.user()).isPresent());
     }
 
     @Test

@@ -2153,7 +2153,7 @@ extern int SPI_connect(void);
 extern int SPI_execute(const char *command, bool read_only, long limit);
 extern int SPI_finish(void);
 
-/*** pgstat.h, utils/pgstat_internal.h ***/
+/*** pgstat.h, utils/backend_status.h, utils/pgstat_internal.h ***/
 
 typedef struct
 {
@@ -2184,6 +2184,9 @@ typedef struct
     PgStat_TableXactStatus *first;
 } PgStat_SubXactStatus;
 
+ENUM_TYPE(BackendState);
+
+extern void pgstat_report_activity(BackendState state, const char *text);
 extern PgStat_StatDBEntry *pgstat_prep_database_pending(Oid database);
 extern PgStat_SubXactStatus *pgstat_get_xact_stack_level(int level);
 

@@ -277,6 +277,10 @@ struct ReplicationSlotCtlData
 
 extern Node *replication_parse_result;
 
+/*** utils/backend_status.h ***/
+
+#define STATE_RUNNING 2
+
 /*** libpq/libpq-be.h, libpq/libpq.h ***/
 
 struct Port

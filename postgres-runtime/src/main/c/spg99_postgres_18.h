@@ -320,6 +320,10 @@ extern void replication_scanner_init(const char *text, yyscan_t *scanner);
 extern int replication_yyparse(Node **command, yyscan_t scanner);
 extern void replication_scanner_finish(yyscan_t scanner);
 
+/*** utils/backend_status.h ***/
+
+#define STATE_RUNNING 3
+
 /*** libpq/libpq-be.h, libpq/libpq.h ***/
 
 struct Port

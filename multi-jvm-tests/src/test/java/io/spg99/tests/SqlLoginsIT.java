@@ -180,6 +180,25 @@ class SqlLoginsIT {
     }
 
     @Test
+    void aReaderFindsNoRolesPasswordAmongTheStatementsOfOthers() throws Exception {
+        tenant.execute("app", "CREATE EXTENSION pg_stat_statements");
+        String texts = "SELECT string_agg(query, ' | ') FROM"
+                + " (SELECT query FROM pg_stat_statements UNION ALL SELECT query FROM pg_stat_activity) AS both_views";
+        try (Connection reader = connect(login(READ))) {
+            for (String sql : List.of(
+                    "CREATE USER web PASSWORD 'outlives-1'",
+                    "SELECT 1; alter role web password $p$outlives-2$p$",
+                    "DO $$ BEGIN ALTER ROLE web PASSWORD 'outlives-3'; END $$")) {
+                tenant.execute("app", sql);
+
+                String seen = FirstColumn.text(reader, texts);
+
+                assertTrue(seen.contains("CREATE USER web PASSWORD") && !seen.contains("outlives"), seen);
+            }
+        }
+    }
+
+    @Test
     void aPooledConnectionNeverCarriesOneLoginsRightsToAnother() throws Exception {
         tenant.execute("app", "CREATE ROLE web LOGIN");
         String identity = "SELECT session_user || ' ' || current_setting('transaction_read_only')";

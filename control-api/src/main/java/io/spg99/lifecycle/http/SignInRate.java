@@ -24,6 +24,9 @@ final class SignInRate {
     /** One machine usually has a whole /64 of IPv6. */
     private static final int PREFIX_BYTES = 8;
 
+    /** A proxy that does not end TLS passes on any address that a client invents, so its clients together have a limit. */
+    private static final int CLIENTS_PER_PROXY = 10;
+
     private final int perMinute;
     private final AddressRanges proxies;
     private final InstantSource steady;
@@ -56,16 +59,23 @@ final class SignInRate {
             throw ApiError.tooMany(
                     "this address has sent more than " + perMinute + " sign-in requests in a minute: try again later");
         }
+        if (origin.forwardedFor().isPresent()
+                && !take("proxy " + origin.address().orElse(""), (long) perMinute * CLIENTS_PER_PROXY)) {
+            throw ApiError.tooMany("the clients of this proxy have sent too many sign-in requests: try again later");
+        }
     }
 
-    synchronized boolean admits(String address) {
-        if (perMinute <= 0) {
+    boolean admits(String address) {
+        return take(client(address), perMinute);
+    }
+
+    private synchronized boolean take(String client, long inAMinute) {
+        if (inAMinute <= 0) {
             return false;
         }
-        String client = client(address);
         Instant now = steady.instant();
         Instant known = refilledAt.getOrDefault(client, now);
-        Instant next = (known.isAfter(now) ? known : now).plus(MINUTE.dividedBy(perMinute));
+        Instant next = (known.isAfter(now) ? known : now).plus(MINUTE.dividedBy(inAMinute));
         if (next.isAfter(now.plus(MINUTE))) {
             return false;
         }

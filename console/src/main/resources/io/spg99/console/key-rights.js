@@ -11,7 +11,7 @@ import './words-access.js';
 
 const ROLE = 'role:';
 
-/** A narrow column breaks an address before its @, and not inside a word. @param {string} person */
+/** A narrow column breaks an address before its domain, and not inside a word. @param {string} person */
 export function personView(person) {
   return person.split(/(?=@)/).map((part) => html`${part}<wbr />`);
 }

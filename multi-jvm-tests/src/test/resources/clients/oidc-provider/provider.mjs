@@ -1,6 +1,6 @@
 // An OpenID provider on loopback: node provider.mjs MODULES PORT CONSOLE_URL PEOPLE_FILE CLIENT_ID CLIENT_SECRET
 // Each start has a new signing key. It has pages of its own, because those of oidc-provider load a font from another host.
-import { generateKeyPairSync, randomUUID, sign } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
@@ -10,7 +10,8 @@ const [modules, port, consoleUrl, peopleFile, clientId, clientSecret] = process.
 const { default: Provider } = await import(createRequire(`${modules}/`).resolve('oidc-provider'));
 
 const issuer = `http://127.0.0.1:${port}`;
-const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+// Node 20 can deadlock in the export of a key object that it has just generated, so the key is read from its text.
+const privateKey = createPrivateKey(generateKeyPairSync('rsa', { modulusLength: 2048, privateKeyEncoding: { type: 'pkcs8', format: 'pem' } }).privateKey);
 const kid = randomUUID();
 const people = () => JSON.parse(readFileSync(peopleFile, 'utf8'));
 

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -91,7 +90,7 @@ record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> grants) {
             throw wrong(line(root), "field 'tenants' is missing");
         }
         return new DesiredState(
-                Stream.ofNullable(top.get("tenants"))
+                Optional.ofNullable(top.get("tenants")).stream()
                         .flatMap(node -> entries(node, "tenant").stream())
                         .map(tenant -> new Tenant(tenant.name(), databases(tenant)))
                         .toList(),

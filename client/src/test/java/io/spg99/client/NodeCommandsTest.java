@@ -161,7 +161,9 @@ class NodeCommandsTest {
         platform.answers.put(path, new Api.Answer(200, "{}"));
         assertTrue(dsn("uri").err().contains("lists no Gateways"));
 
-        platform.answers.put(path, new Api.Answer(200, "{\"gateways\": [\"db1:6432\", \"[fd00::2]:7432\"]}"));
+        platform.answers.put(path, new Api.Answer(200, """
+                {"dsn": "postgres://tnt_a:geheim@localhost:6432/shop?sslmode=require",
+                 "gateways": ["db1:6432", "[fd00::2]:7432"]}"""));
         String uri = "postgres://tnt_a:geheim@db1:6432,[fd00::2]:7432/shop?sslmode=require&connect_timeout=5";
         assertTrue(dsn("uri").out().startsWith(uri + "&keepalives_idle="));
         assertTrue(dsn("python").out().contains(uri + "&keepalives_idle="));

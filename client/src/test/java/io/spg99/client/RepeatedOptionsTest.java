@@ -43,6 +43,7 @@ class RepeatedOptionsTest {
                         "--env",
                         "--exclude-schema",
                         "--preload-libraries",
+                        "--remove-claim",
                         "--roles"),
                 lists);
     }
@@ -60,6 +61,8 @@ class RepeatedOptionsTest {
         assertEquals(first, call(command, firstName, first, name, first).required(name), where);
         if (option.isList()) {
             assertEquals("a,b", call(command, firstName, first, second).required(name), where);
+        } else if (option.value().equals(Option.PAIR)) {
+            assertEquals("a\nb", call(command, firstName, first, second).required(name), where);
         } else {
             Failure refusal = assertThrows(Failure.class, () -> call(command, firstName, first, second), where);
             assertEquals(name + " is given twice with different values; give it once", refusal.getMessage());

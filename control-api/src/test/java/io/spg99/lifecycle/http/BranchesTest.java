@@ -392,6 +392,8 @@ class BranchesTest {
                 fields(send("POST", dbs + "/preview/restore", "{'from':{}}").json()));
         // Only a deleted database has this one.
         ofDatabase.add("purge_needs_id");
+        // Only a limited key gets this one.
+        ofDatabase.add("login");
         // Only the GET of one database has these, if it is awake or was slowed.
         ofDatabase.addAll(List.of("awake_because", "estimated_recovery_seconds", "writes_slowed"));
         // Only an awake database has these.

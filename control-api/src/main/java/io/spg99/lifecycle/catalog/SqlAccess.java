@@ -9,25 +9,38 @@ public sealed interface SqlAccess {
     SqlAccess READ = new Read();
     SqlAccess OWNER = new Owner();
 
-    record None() implements SqlAccess {}
+    record None() implements SqlAccess {
+        @Override
+        public String word() {
+            return "none";
+        }
+    }
 
     /** The owner's role, in sessions that cannot write. */
-    record Read() implements SqlAccess {}
+    record Read() implements SqlAccess {
+        @Override
+        public String word() {
+            return "read";
+        }
+    }
 
-    record Owner() implements SqlAccess {}
+    record Owner() implements SqlAccess {
+        @Override
+        public String word() {
+            return "owner";
+        }
+    }
 
     /** A role of the database, with the rights that it has there. */
-    record Role(String name) implements SqlAccess {}
+    record Role(String name) implements SqlAccess {
+        @Override
+        public String word() {
+            return "role:" + name;
+        }
+    }
 
     /** Returns how the API, the command line and the catalog write it. */
-    default String word() {
-        return switch (this) {
-            case None none -> "none";
-            case Read read -> "read";
-            case Owner owner -> "owner";
-            case Role role -> "role:" + role.name();
-        };
-    }
+    String word();
 
     static Optional<SqlAccess> parse(String word) {
         return switch (word) {

@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Reads the {@link SqlLogins} for the Gateways. One condition decides on new sessions and on open ones. */
 final class TemporaryLoginQuery {
@@ -36,7 +35,8 @@ final class TemporaryLoginQuery {
 
     /** Returns the login as the role that it uses, with its only database. */
     static Optional<Tenant> find(Connection connection, String id, String user, Instant now) throws SQLException {
-        return first(connection, FIND, TemporaryLoginQuery::tenant, now, id, user);
+        return first(connection, FIND, TemporaryLoginQuery::tenant, now, id, user)
+                .flatMap(found -> found);
     }
 
     static Set<String> valid(Connection connection, Set<String> ids, Instant now) throws SQLException {
@@ -44,15 +44,15 @@ final class TemporaryLoginQuery {
     }
 
     /** An access that only a newer program knows opens nothing. */
-    private static @Nullable Tenant tenant(ResultSet row) throws SQLException {
+    private static Optional<Tenant> tenant(ResultSet row) throws SQLException {
         SqlAccess access = SqlAccess.parse(row.getString("sql_access")).orElse(SqlAccess.NONE);
         if (SqlLogins.whyImpossible(access).isPresent()) {
-            return null;
+            return Optional.empty();
         }
         String owner = row.getString(6);
         String database = row.getString(7);
         LogNames.put(row.getString(8), row.getString(11), database);
-        return new Tenant(
+        return Optional.of(new Tenant(
                 access instanceof SqlAccess.Role role ? role.name() : owner,
                 row.getString("verifier"),
                 Map.of(database, LoginQuery.database(row)),
@@ -61,6 +61,6 @@ final class TemporaryLoginQuery {
                         row.getString("login"),
                         row.getTimestamp("ends").toInstant(),
                         access instanceof SqlAccess.Read,
-                        Optional.ofNullable(row.getString("person")))));
+                        Optional.ofNullable(row.getString("person"))))));
     }
 }

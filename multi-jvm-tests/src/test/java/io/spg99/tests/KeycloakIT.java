@@ -46,6 +46,9 @@ class KeycloakIT {
     private static final Duration START_LIMIT = Duration.ofMinutes(10);
 
     private final Deque<AutoCloseable> started = new ArrayDeque<>();
+
+    // The test sets it first, after it has found its tools.
+    @SuppressWarnings("NullAway.Init")
     private Path home;
 
     @AfterEach

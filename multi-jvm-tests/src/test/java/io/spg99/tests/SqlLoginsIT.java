@@ -102,7 +102,7 @@ class SqlLoginsIT {
     private static void assertEnds(Connection session, String reason) {
         SQLException error = assertThrows(
                 SQLException.class, () -> execute(session, "BEGIN; SELECT pg_sleep(" + Limits.HANG_SECONDS + ")"));
-        assertTrue(error.getMessage().contains(reason), error::toString);
+        assertTrue(error.toString().contains(reason), error::toString);
     }
 
     private String overHttp(JsonNode login, String sql) throws IOException, InterruptedException {

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -135,7 +136,7 @@ class SignInTest {
     private static Duration lifetime(Answer key) {
         return Duration.between(Instant.parse(key.text("created_at")), Instant.parse(key.text("expires_at")))
                 .plusMillis(500)
-                .withNanos(0);
+                .truncatedTo(ChronoUnit.SECONDS);
     }
 
     private static String person(String name) {

@@ -349,7 +349,7 @@ class ProviderTest {
 
     @Test
     void givenAProviderWithItsOwnCa_whenItsFileIsNamed_thenOnlyThenItIsTrusted() throws Exception {
-        TlsIdentity identity = new TestCa(directory).issueForLocalhost(TestCa.KeyType.values()[0]);
+        TlsIdentity identity = new TestCa(directory).issueForLocalhost(TestCa.KeyType.EC);
         HttpsServer https = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         https.setHttpsConfigurator(
                 new HttpsConfigurator(LoadedIdentity.current(identity).context()));

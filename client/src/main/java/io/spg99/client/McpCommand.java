@@ -5,6 +5,9 @@ import io.spg99.client.mcp.ApiCalls;
 import io.spg99.client.mcp.ToolFailure;
 import io.spg99.client.mcp.ToolServer;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** {@code spg99 mcp}. This class must not use the SDK, because only that command has it on the class path. */
 final class McpCommand {
@@ -36,12 +39,21 @@ final class McpCommand {
         ToolServer.serve(calls(call), access, caller.in(), caller.out());
     }
 
-    /** Each request finds the server again, because an agent often starts before the platform, and outlives it. */
-    private static ApiCalls calls(Call call) {
+    /**
+     * Each request finds the server again, because an agent often starts before the platform, and outlives it. A job
+     * keeps its key until that is refused, because sign-ins have a rate limit.
+     */
+    static ApiCalls calls(Call call) {
+        AtomicReference<Optional<Server>> signedIn = new AtomicReference<>(Optional.empty());
         return (method, path, body) -> {
             try {
-                Api api = new Api(SignIn.server(call), call.command());
+                Optional<Server> kept = signedIn.get();
+                Api api = new Api(kept.orElseGet(() -> find(call, signedIn)), call.command());
                 Api.Answer answer = api.send(method, path, body);
+                if (kept.isPresent() && answer.status() == HttpURLConnection.HTTP_UNAUTHORIZED) {
+                    api = new Api(find(call, signedIn), call.command());
+                    answer = api.send(method, path, body);
+                }
                 if (!answer.good()) {
                     throw api.failure(path, answer);
                 }
@@ -52,5 +64,13 @@ final class McpCommand {
                         + (outcomeUnknown ? "; before you repeat a change, check whether it was made" : ""));
             }
         };
+    }
+
+    private static Server find(Call call, AtomicReference<Optional<Server>> signedIn) {
+        Server server = SignIn.server(call);
+        if (SignIn.grantOfJob(call).isPresent()) {
+            signedIn.set(Optional.of(server));
+        }
+        return server;
     }
 }

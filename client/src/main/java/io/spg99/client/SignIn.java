@@ -27,14 +27,18 @@ final class SignIn {
     /** Returns the server of a command. If the environment names a grant, the job signs in first. */
     static Server server(Call call) {
         Server server = Server.choose(call.caller(), call.value("--profile"));
-        Optional<String> grant = call.caller().variable(GRANT);
-        if (grant.isEmpty() || call.has("--profile")) {
+        Optional<String> grant = grantOfJob(call);
+        if (grant.isEmpty()) {
             return server;
         }
         if (call.caller().variable("SPG99_TOKEN").isPresent()) {
             throw Failure.wrongCall("SPG99_TOKEN and SPG99_GRANT both give an API key: unset one of them");
         }
         return server.withKey(job(call, server, grant.get()).text("api_key"), "the sign-in with " + GRANT);
+    }
+
+    static Optional<String> grantOfJob(Call call) {
+        return call.has("--profile") ? Optional.empty() : call.caller().variable(GRANT);
     }
 
     /** Returns the key, with its secret in {@code api_key}. */

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.client.mcp.ApiCalls;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,6 +99,24 @@ class SignInCommandsTest {
                 platform.reads::toString);
         answer("/github", 403, "{}");
         assertEnds(Failure.FAILED, "GitHub has given the job no token", job(gitHub));
+    }
+
+    @Test
+    void theMcpServerOfAJobKeepsItsKeyUntilThatIsRefused() {
+        Map<String, String> environment =
+                Map.of("SPG99_URL", platform.url(), "SPG99_GRANT", "ci", "SPG99_ID_TOKEN", TOKEN);
+        Caller caller =
+                new Caller(environment, home, InputStream.nullInputStream(), System.out, System.err, Optional.empty());
+        ApiCalls calls = McpCommand.calls(new Call(McpCommand.command(), List.of(), caller));
+
+        calls.send("GET", "/v2/tenants", "");
+        calls.send("GET", "/v2/tenants", "");
+        assertEquals(List.of("POST " + SIGN_INS), platform.changes);
+
+        answer("/v2/tenants", 401, "{'error': 'Unauthorized'}");
+        platform.afterChange = () -> platform.answers.remove("/v2/tenants");
+        calls.send("GET", "/v2/tenants", "");
+        assertEquals(List.of("POST " + SIGN_INS, "POST " + SIGN_INS), platform.changes);
     }
 
     @Test

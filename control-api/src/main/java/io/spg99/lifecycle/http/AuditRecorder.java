@@ -69,6 +69,9 @@ final class AuditRecorder {
     }
 
     private String action(Route route, AuditedRequest request) {
+        if (request.hasGotLogin()) {
+            return "createLogin";
+        }
         if (route.pattern().equals(BrowserSignIn.LOGIN_CODES)) {
             return "confirmLogin";
         }

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.catalog.AuditRows;
 import io.spg99.lifecycle.catalog.AuditRows.Names;
 import io.spg99.lifecycle.catalog.Person;
 import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.catalog.SqlLogins;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.model.Operation;
@@ -66,6 +67,7 @@ final class AuditedRequest implements Audit {
     private volatile JsonBody body = JsonBody.EMPTY;
     private volatile List<String> commands = List.of();
     private volatile Optional<String> scriptError = Optional.empty();
+    private volatile Optional<SqlLogins.Login> login = Optional.empty();
     private volatile boolean replayed;
     private volatile List<Operation.Change> changes = List.of();
 
@@ -105,6 +107,15 @@ final class AuditedRequest implements Audit {
     /** Returns true if the request to the Console's session is a step of a sign-in. */
     boolean isSignIn() {
         return BrowserSignIn.isStep(body);
+    }
+
+    /** Notes that a request for credentials has got a login that ends, and no stored password. */
+    static void gotLogin(HttpRequest request, SqlLogins.Login login) {
+        request.getAttribute(KEY).ifPresent(audited -> audited.login = Optional.of(login));
+    }
+
+    boolean hasGotLogin() {
+        return login.isPresent();
     }
 
     /** Notes the query and the body, whose names have been checked against the route. */
@@ -265,6 +276,11 @@ final class AuditedRequest implements Audit {
         if (!commands.isEmpty()) {
             fields.add(new Field("commands", Optional.of(String.join(", ", commands))));
         }
+        login.ifPresent(given -> {
+            fields.add(
+                    new Field("sql", Optional.of(AuditFields.clean(given.sql().word()))));
+            fields.add(new Field("id", Optional.of(given.id())));
+        });
         if (replayed) {
             fields.add(new Field("replayed", Optional.of("true")));
         }

@@ -59,12 +59,7 @@ final class CredentialRoutes {
     }
 
     private CompletionStage<Map<String, Object>> ending(ApiKey key, DatabaseSpec database) {
-        return catalog.sqlLogins().shared(key, database, key.sql()).thenApply(issued -> {
-            Map<String, Object> json = json(database, issued.credentials());
-            SqlLogins.Login login = issued.login();
-            json.put("login", Map.of("id", login.id(), "sql", login.sql().word(), "expires_at", login.expiresAt()));
-            return json;
-        });
+        return catalog.sqlLogins().shared(key, database, key.sql()).thenApply(issued -> json(database, issued));
     }
 
     private CompletionStage<Map<String, Object>> stored(DatabaseSpec database) {
@@ -88,8 +83,17 @@ final class CredentialRoutes {
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> fields(request.key(), row.spec()))
+                .thenCompose(row -> request.key().seesPasswords() ? stored(row.spec()) : audited(request, row.spec()))
                 .thenApply(this::answer);
+    }
+
+    /** The audit log must not say that the key has read a password, because an operator would then rotate it. */
+    private CompletionStage<Map<String, Object>> audited(ApiRequest request, DatabaseSpec database) {
+        ApiKey key = request.key();
+        return catalog.sqlLogins().shared(key, database, key.sql()).thenApply(issued -> {
+            AuditedRequest.gotLogin(request.http(), issued.login());
+            return json(database, issued);
+        });
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
@@ -130,6 +134,13 @@ final class CredentialRoutes {
             settings.localCa().ifPresent(file -> fields.put("ca_file", file.toString()));
         }
         return fields;
+    }
+
+    private Map<String, Object> json(DatabaseSpec database, SqlLogins.Issued issued) {
+        Map<String, Object> json = json(database, issued.credentials());
+        SqlLogins.Login login = issued.login();
+        json.put("login", Map.of("id", login.id(), "sql", login.sql().word(), "expires_at", login.expiresAt()));
+        return json;
     }
 
     private Map<String, Object> json(DatabaseSpec database, Credentials credentials) {

@@ -150,6 +150,21 @@ class LoginRoutesTest {
     }
 
     @Test
+    void givenALimitedKey_whenItAsksForCredentials_thenTheAuditLogHasALoginAndNoReadOfAPassword() {
+        Answer credentials = limited("role:visitor").get(DATABASES + "/blog/credentials");
+
+        String entry = api.get("/v2/audit?limit=1").body();
+        String id = credentials.json().path("login").path("id").textValue();
+        for (String part : List.of("createLogin", id, "role:visitor")) {
+            assertTrue(entry.contains(part), entry);
+        }
+        assertFalse(entry.contains(credentials.text("pg_password")));
+
+        api.get(DATABASES + "/blog/credentials");
+        assertTrue(api.get("/v2/audit?limit=1").body().contains("getDatabaseCredentials"));
+    }
+
+    @Test
     void givenAnExpiredLogin_thenAControlNodesRegularRunDeletesIt() {
         String id = api.post(LOGINS, "{\"expires_in\":\"1s\"}").text("id");
         Awaitility.await("its expiry")

@@ -1,6 +1,8 @@
 package io.spg99.client;
 
 import io.spg99.settings.Durations;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,6 +12,9 @@ final class LoginsCommand {
     private static final String EXPIRES = "--expires";
     private static final String READ_ONLY = "--read-only";
     private static final String ROLE = "--role";
+
+    /** The server reads its clock more than once for a login, and this machine's clock may differ from it. */
+    private static final Duration TOLERANCE = Duration.ofMinutes(1);
 
     private LoginsCommand() {}
 
@@ -40,9 +45,20 @@ final class LoginsCommand {
         if (call.has(READ_ONLY)) {
             body.with("sql", "read");
         }
-        return body.fields().isEmpty()
-                ? Optional.empty()
-                : Optional.of(call.api().post(path(call), body));
+        if (body.fields().isEmpty()) {
+            return Optional.empty();
+        }
+        Json login = call.api().post(path(call), body);
+        call.value(EXPIRES)
+                .filter(asked -> endsSooner(login, asked))
+                .ifPresent(asked -> call.say("The API key expires at %s, so this login ends then, sooner than %s asks."
+                        .formatted(login.text("expires_at"), EXPIRES)));
+        return Optional.of(login);
+    }
+
+    private static boolean endsSooner(Json login, String asked) {
+        Instant wanted = Times.from(Instant.parse(login.text("created_at"))).after(EXPIRES, asked);
+        return Instant.parse(login.text("expires_at")).plus(TOLERANCE).isBefore(wanted);
     }
 
     /** The server adds a duration to its own clock. Any other text is a time in this machine's zone, or is refused here. */

@@ -101,6 +101,19 @@ class SignInCommandsTest {
         assertEnds(Failure.FAILED, "GitHub has given the job no token", job(gitHub));
     }
 
+    @ParameterizedTest
+    @CsvSource({"1h, false", "30m, false", "5h, true", "2099-01-01 11:00 UTC, false", "2099-01-02, true"})
+    void aLoginThatEndsSoonerThanAskedSaysSoAlsoWithoutATerminal(String asked, boolean sooner) {
+        answer("/v2/tenants/acme/dbs/shop/logins", 201, """
+                {'id': 'a1', 'sql': 'owner', 'dsn': 'postgres://user:password@127.0.0.1:6432/shop?sslmode=require',
+                 'created_at': '2099-01-01T10:00:00.020Z', 'expires_at': '2099-01-01T11:00:00Z'}""");
+
+        Outcome outcome = platform.run("dsn", "acme/shop", "--expires", asked);
+
+        assertEquals(0, outcome.exitCode(), outcome::toString);
+        assertEquals(sooner, outcome.err().contains("API key expires at 2099-01-01T11:00:00Z"), outcome::toString);
+    }
+
     @Test
     void theMcpServerOfAJobKeepsItsKeyUntilThatIsRefused() {
         Map<String, String> environment =

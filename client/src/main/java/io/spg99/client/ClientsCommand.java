@@ -11,13 +11,14 @@ final class ClientsCommand {
     /** The API's largest page. */
     private static final int PAGE = 500;
 
-    /** This column is shown only if a client has a person. */
+    private static final String LOGIN = "LOGIN=login_id";
     private static final String PERSON = "PERSON=person";
 
     private static final String[] COLUMNS = {
         "ID=id",
         "DATABASE=database",
         "ROLE=role",
+        LOGIN,
         PERSON,
         "ADDRESS=address",
         "APPLICATION=application_name",
@@ -70,10 +71,12 @@ final class ClientsCommand {
         if (call.output().isTable()) {
             clients.forEach(client -> client.with("pinned", pins(client)));
         }
+        boolean hasLogin = clients.stream().anyMatch(client -> !client.isNull("login_id"));
         boolean hasPerson = clients.stream().anyMatch(client -> !client.isNull("person"));
         call.printList(
                 clients,
                 Stream.of(COLUMNS)
+                        .filter(column -> hasLogin || !column.equals(LOGIN))
                         .filter(column -> hasPerson || !column.equals(PERSON))
                         .toArray(String[]::new));
         if (missing > 0) {

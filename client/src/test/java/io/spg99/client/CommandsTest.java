@@ -94,6 +94,20 @@ class CommandsTest {
     }
 
     @Test
+    void clientsNameTheirLoginIfOneHasALoginThatEnds() {
+        String path = "/v2/tenants/acme/dbs/shop/clients";
+        platform.answers.put(path, new Api.Answer(200, """
+        {"items": [{"id": "a1", "login_id": null}], "missing_gateways": 0}"""));
+        String without = platform.run("clients", "acme/shop").out();
+        platform.answers.put(path, new Api.Answer(200, """
+        {"items": [{"id": "a1", "login_id": "3f9c2a7d41b08e65c0de"}], "missing_gateways": 0}"""));
+        String with = platform.run("clients", "acme/shop").out();
+
+        assertTrue(without.matches("(?s).*ROLE +ADDRESS.*"), without);
+        assertTrue(with.matches("(?s).*ROLE +LOGIN +ADDRESS.* 3f9c2a7d41b08e65c0de .*"), with);
+    }
+
+    @Test
     void nothingToListIsSaidOnStandardErrorAndIsAnEmptyListForPrograms() {
         Outcome none = platform.run("db", "list", "--state", "ready");
         assertEquals("", none.out());

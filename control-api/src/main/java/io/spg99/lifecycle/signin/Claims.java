@@ -69,7 +69,9 @@ public final class Claims {
 
     private boolean has(String name, String wanted) {
         if (name.equals(EMAIL)) {
-            return verifiedEmail().filter(wanted::equals).isPresent();
+            // The pattern ignores the case only of ASCII letters, so no other letter can pass for one of them.
+            Pattern address = Pattern.compile(wanted, Pattern.LITERAL | Pattern.CASE_INSENSITIVE);
+            return verifiedEmail().filter(address.asMatchPredicate()).isPresent();
         }
         Object value = find(values, name);
         Stream<?> items = value instanceof List<?> list ? list.stream() : Stream.ofNullable(value);

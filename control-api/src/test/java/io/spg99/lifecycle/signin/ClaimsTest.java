@@ -35,6 +35,8 @@ class ClaimsTest {
             'https://example.com/team': 'shop'                    | https://example.com/team | shop    | true
             'email': 'a@example.com', 'email_verified': true      | email              | a@example.com | true
             'email': 'a@example.com', 'email_verified': 'true'    | email              | a@example.com | true
+            'email': 'A@Example.com', 'email_verified': true      | email              | a@example.COM | true
+            'email': '\\u212a@example.com', 'email_verified': true | email             | k@example.com | false
             'email': 'a@example.com', 'email_verified': false     | email              | a@example.com | false
             'email': 'a@example.com'                              | email              | a@example.com | false
             """)

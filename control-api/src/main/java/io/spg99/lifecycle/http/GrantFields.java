@@ -107,6 +107,11 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
                 throw ApiError.field(
                         "claims", "must give each claim one value; names and values are lines of 1 to 500 characters");
             }
+            if (value.asText().contains("*")) {
+                throw ApiError.field(
+                        "claims",
+                        "must not contain *, because there are no wildcards: name a group or a repository_id");
+            }
             claims.put(name, value.asText());
         });
         if (claims.size() > MOST_CLAIMS) {

@@ -267,6 +267,8 @@ class SignInTest {
             'provider':'jobs','claims':{'a':['x','y']}                                | one value
             'provider':'jobs','claims':{'a':' '}                                      | one value
             'provider':'jobs','claims':{'a':'\\u0000'}                                 | one value
+            'provider':'jobs','claims':{'sub':'repo:acme/shop:*'}                     | no wildcards
+            'provider':'company','claims':{'email':'*@example.com'}                   | no wildcards
             'provider':'jobs','claims':'a=b'                                          | must be an object
             'claims':{'a':'b'}                                                        | is missing
             'provider':'other','claims':{'a':'b'}                                     | one of company, jobs

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Grant;
+import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.SignIns;
 import io.spg99.lifecycle.model.Json;
@@ -12,6 +13,7 @@ import io.spg99.lifecycle.signin.SignInRefused;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -124,8 +126,11 @@ final class BrowserSignIn {
                     .forBrowser(identity.person(), grants.getFirst())
                     .thenCompose(key -> session(request, key));
         }
-        List<Map<String, Object>> choice =
-                grants.stream().map(GrantRoutes::json).toList();
+        // The Console selects the first grant, and one for branches works only on the command line.
+        List<Map<String, Object>> choice = grants.stream()
+                .sorted(Comparator.comparing(grant -> grant.terms().scope() == Scope.BRANCHES))
+                .map(GrantRoutes::json)
+                .toList();
         return catalog.signIns()
                 .offer(identity.person(), grants)
                 .thenApply(ticket -> Responses.ok(Map.of("choose", choice, "person", person))

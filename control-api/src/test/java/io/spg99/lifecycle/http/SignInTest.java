@@ -426,6 +426,17 @@ class SignInTest {
     }
 
     @Test
+    void givenAGrantForBranches_whenThePersonChooses_thenOneThatOpensTheConsoleIsOfferedFirst() {
+        grant("a-branches", "company", "'tenant':'shop','database':'main'");
+        grant("b-tenant", "company", "'tenant':'shop'");
+
+        Answer offer = expect(200, new Browser().signIn("hasty", "a-branches", "b-tenant"));
+
+        assertEquals(
+                List.of("b-tenant", "a-branches"), offer.json().path("choose").findValuesAsText("name"));
+    }
+
+    @Test
     void givenSeveralGrants_whenThePersonChooses_thenTheChoiceWorksOnceAndOnlyForTheirOwn() {
         grant("first", "company", "'tenant':'shop'");
         grant("second", "company", "'tenant':'shop','database':'main'");

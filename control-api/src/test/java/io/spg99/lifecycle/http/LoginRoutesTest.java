@@ -77,6 +77,8 @@ class LoginRoutesTest {
             assertEquals(400, answer.status(), time);
             assertTrue(answer.text("message").contains("expires_in"), answer.body());
         }
+        Answer bare = api.post(LOGINS, "{\"expires_in\":\"3600\"}");
+        assertTrue(bare.text("message").contains("with a unit"), bare.body());
         for (String sql : List.of(
                 "none",
                 "write",

@@ -130,9 +130,9 @@ class JobSignInIT {
     @Test
     void givenAJobWithAnOpenSession_whenItIsRevoked_thenTheSessionEndsAndNoTokenIsInALog() throws Exception {
         run("db create demo/nightly").good();
-        run("grant create nightly --provider github --claim workflow=nightly --tenant demo --sql read")
+        run("grant create nightly --provider github --claim repository_id=4712 --tenant demo --sql read")
                 .good();
-        Map<String, ?> claims = Map.of("aud", AUDIENCE, "sub", "repo:example/nightly", "workflow", "nightly");
+        Map<String, ?> claims = Map.of("aud", AUDIENCE, "sub", "repo:example/nightly", "repository_id", "4712");
         String url = cli.run(job("nightly", claims), "dsn", "demo/nightly", "--as", "jdbc")
                 .good()
                 .out()
@@ -209,7 +209,7 @@ class JobSignInIT {
         String grants = """
                 grants:
                   team: {provider: github, claims: {repository_id: 1}, tenant: applied, can: [delete, scale], sql: %s}
-                  previews: {provider: github, claims: {ref_protected: true}, branches_of: applied/main, key_lifetime: 90m}
+                  previews: {provider: github, claims: {project_id: 2, ref_protected: true}, branches_of: applied/main, key_lifetime: 90m}
                 """;
         String file = "tenants: {applied: {databases: [main]}}\n" + grants;
 

@@ -93,7 +93,9 @@ final class LoginsCommand {
                 "KEY=key_name",
                 "CREATED=created_at",
                 "EXPIRES=expires_at");
-        if (logins.isEmpty()) {
+        if (LimitedKey.of(call.api()).isPresent()) {
+            call.say("This API key is limited, so it sees only its own logins.");
+        } else if (logins.isEmpty()) {
             call.say(
                     "There is no login that ends. 'spg99 dsn %s --expires 1h' creates one.".formatted(call.database()));
         }

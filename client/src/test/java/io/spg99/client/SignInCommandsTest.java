@@ -133,6 +133,18 @@ class SignInCommandsTest {
     }
 
     @Test
+    void aLimitedKeyIsToldThatItSeesOnlyItsOwnLogins() {
+        answer("/v2/tenants/shop/dbs/main/logins", 200, "{'items': [], 'total': 0}");
+        answer("/v2/keys/current", 200, "{'sql': 'read', 'lasting': false}");
+
+        assertEnds(0, "sees only its own", withKey("logins", "shop/main"));
+    }
+
+    private Outcome withKey(String... words) {
+        return run(Map.of("SPG99_URL", platform.url(), "SPG99_TOKEN", FakePlatform.KEY), "", words);
+    }
+
+    @Test
     void aJobWithoutAUsableTokenIsToldWhatToSet() {
         assertEnds(Failure.WRONG_CALL, "id-token: write", job(Map.of()));
         assertEnds(Failure.WRONG_CALL, "does not name a text file", job(Map.of("SPG99_ID_TOKEN_FILE", TOKEN)));

@@ -200,5 +200,6 @@ final class GrantCommands {
         call.confirm(
                 "Delete the grant '%s' on %s, and revoke its keys?".formatted(grant.text("name"), call.serverUrl()));
         print(call, call.api().call("DELETE", path(call), Json.NULL));
+        call.say("The grant is deleted, and its keys are revoked.");
     }
 }

@@ -140,6 +140,13 @@ class SignInCommandsTest {
         assertEnds(0, "sees only its own", withKey("logins", "shop/main"));
     }
 
+    @Test
+    void aDeletedGrantIsReportedAsDeleted() {
+        answer("/v2/grants/dev", 200, "{'name': 'dev', 'claims': {'groups': 'shop'}}");
+
+        assertEnds(0, "The grant is deleted", withKey("grant", "delete", "dev", "--yes"));
+    }
+
     private Outcome withKey(String... words) {
         return run(Map.of("SPG99_URL", platform.url(), "SPG99_TOKEN", FakePlatform.KEY), "", words);
     }

@@ -120,6 +120,9 @@ final class KeyCommands {
             PeopleCommands.revoke(call, call.required("--person"));
             return;
         }
+        if (call.argument(0).contains("@")) {
+            throw Failure.wrongCall("the ID of a key has no '@': name a person with --person");
+        }
         String path = Api.path("v2", "keys", call.argument(0));
         Json key = call.api().get(path);
         call.confirm("Revoke the API key '%s' on %s?".formatted(key.text("name"), call.serverUrl()));

@@ -147,6 +147,11 @@ class SignInCommandsTest {
         assertEnds(0, "The grant is deleted", withKey("grant", "delete", "dev", "--yes"));
     }
 
+    @Test
+    void anAddressInPlaceOfAKeysIdLeadsToTheOptionForPeople() {
+        assertEnds(Failure.WRONG_CALL, "--person", withKey("key", "revoke", "developer@example.com", "--yes"));
+    }
+
     private Outcome withKey(String... words) {
         return run(Map.of("SPG99_URL", platform.url(), "SPG99_TOKEN", FakePlatform.KEY), "", words);
     }

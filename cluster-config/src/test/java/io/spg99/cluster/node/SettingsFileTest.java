@@ -85,6 +85,7 @@ class SettingsFileTest {
                         "reads-format-13",
                         "reads-format-14",
                         "reads-format-15",
+                        "reads-format-16",
                         "reads-format-10",
                         "ignores-leaving-members"),
                 all.getStringList("pekko.cluster.roles"));

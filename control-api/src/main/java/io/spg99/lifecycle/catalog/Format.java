@@ -39,7 +39,10 @@ public enum Format {
     V14(14, "reads-format-14", 20),
 
     /** A node without it would show stored passwords to a limited key, and would not know a login that ends. */
-    V15(15, "reads-format-15", 21);
+    V15(15, "reads-format-15", 21),
+
+    /** A node without it would take encrypted objects for damaged, and would store plain ones beside them. */
+    V16(16, "reads-format-16", 22);
 
     private final int number;
     private final String role;

@@ -86,6 +86,7 @@ class SettingsFileTest {
                         "reads-format-14",
                         "reads-format-15",
                         "reads-format-16",
+                        "reads-format-17",
                         "reads-format-10",
                         "ignores-leaving-members"),
                 all.getStringList("pekko.cluster.roles"));

@@ -42,7 +42,10 @@ public enum Format {
     V15(15, "reads-format-15", 21),
 
     /** A node without it would take encrypted objects for damaged, and would store plain ones beside them. */
-    V16(16, "reads-format-16", 22);
+    V16(16, "reads-format-16", 22),
+
+    /** A node without it could not read the event of a schedule, and would keep scheduled restore points for ever. */
+    V17(17, "reads-format-17", 23);
 
     private final int number;
     private final String role;

@@ -34,8 +34,9 @@ class FormatTest {
                         "reads-format-13 19",
                         "reads-format-14 20",
                         "reads-format-15 21",
-                        "reads-format-16 22"),
-                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13, 14, 15, 16)
+                        "reads-format-16 22",
+                        "reads-format-17 23"),
+                Stream.of(3, 5, 6, 7, 8, 9, 11, 12, 13, 14, 15, 16, 17)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());

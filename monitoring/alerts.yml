@@ -389,6 +389,15 @@ groups:
           summary: No scheduled job can start in {{ $value }} databases
           description: The cause is {{ $labels.cause }}, and 'spg99 events' names the databases.
           runbook_url: operations/alerts.md#spg99jobsblocked
+      - alert: Spg99RestorePointsOverdue
+        expr: max by (job) (spg99_point_overdue_databases) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The scheduled restore points of {{ $value }} databases are overdue
+          description: The API shows these databases with point_overdue, and the compute nodes log the cause.
+          runbook_url: operations/alerts.md#spg99restorepointsoverdue
       - alert: Spg99ReadsFailing
         expr: increase(spg99_read_through_failed_reads_total[5m]) > 0
         labels:

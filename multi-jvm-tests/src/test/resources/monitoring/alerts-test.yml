@@ -539,6 +539,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_point_overdue_databases{job="spg99", instance="db1"}'
+        values: 0+0x9 2+0x39 0+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 39m}
+      - expr: *firing
+        eval_time: 41m
+        exp_samples: [{labels: '{alertname="Spg99RestorePointsOverdue", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 51m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_job_blocked_databases{job="spg99", instance="db1", cause="lock"}'
         values: 0+0x9 1+0x19 0+0x40
       - *up

@@ -58,7 +58,13 @@ final class ApplyCommand {
             return;
         }
         remindOfDeleted(call, changes);
+        List<Change> ofSettings = changes.stream()
+                .filter(change -> change.kind() == Kind.CHANGE_DATABASE)
+                .toList();
         if (call.has("--dry-run")) {
+            ofSettings.forEach(
+                    change -> PointSchedules.loss(call.api(), DatabaseName.parse(change.name()), change.body())
+                            .ifPresent(call::say));
             call.say("Nothing was changed on " + server + ": this is a dry run.");
             return;
         }
@@ -75,10 +81,10 @@ final class ApplyCommand {
             call.confirm(
                     "Delete the grants %s on %s, and revoke their keys?".formatted(String.join(", ", grants), server));
         }
-        changes.stream()
-                .filter(change -> change.kind() == Kind.CHANGE_DATABASE)
-                .forEach(change ->
-                        HistoryRetention.askBeforeShortening(call, DatabaseName.parse(change.name()), change.body()));
+        for (Change change : ofSettings) {
+            HistoryRetention.askBeforeShortening(call, DatabaseName.parse(change.name()), change.body());
+            PointSchedules.askBeforeShortening(call, DatabaseName.parse(change.name()), change.body());
+        }
         make(call, changes);
         call.say("Changes made on %s: %d.".formatted(server, changes.size()));
     }

@@ -57,6 +57,7 @@ final class DatabaseCommands {
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-size L3",
                                 "acme/shop --history-retention 7d",
+                                "acme/shop --point-schedule daily=7,weekly=4,monthly=12",
                                 "acme/shop --idle-timeout default"),
                 Watch.optional(Command.of(
                                 "db start",
@@ -276,6 +277,7 @@ final class DatabaseCommands {
                     call, "logical_replication_off", "Turn logical replication of %s off?".formatted(call.database()));
         }
         HistoryRetention.askBeforeShortening(call, call.database(), settings);
+        PointSchedules.askBeforeShortening(call, call.database(), settings);
         boolean unprotects = settings.has("protected") && !settings.isTrue("protected") && !settings.has("expires_at");
         Json expiry = unprotects ? call.api().get(call.database().path()).get("expires_at") : Json.NULL;
         Json changed = call.api().call("PATCH", call.database().path(), settings);

@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.PointSchedule;
 import java.util.List;
 
 /** Prints one database. A table starts with its state, size and settings; JSON and YAML have all fields unchanged. */
@@ -14,6 +15,7 @@ final class DatabaseSummary {
             "import",
             "last_error",
             "held_back",
+            "point_overdue",
             "parent",
             "branched_at",
             "prepared",
@@ -43,6 +45,8 @@ final class DatabaseSummary {
             "max_storage_bytes",
             "max_wal_rate",
             HistoryRetention.FIELD,
+            PointSchedules.FIELD,
+            "next_point_at",
             "archive_lag_seconds",
             "last_used_at",
             "next_job_at",
@@ -122,7 +126,8 @@ final class DatabaseSummary {
             case "allowed_addresses" -> !database.items(field).isEmpty();
             case "replicas", "replicas_running" -> database.number("replicas") > 0;
             case "standby_state" -> database.isTrue("standby");
-            case "restoring", "logical_replication" -> database.isTrue(field);
+            case "point_schedule" -> !database.text(field).equals(PointSchedule.NONE);
+            case "restoring", "logical_replication", "point_overdue" -> database.isTrue(field);
             default -> true;
         };
     }

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /** {@code spg99 point …}: the restore points of a database. */
@@ -27,9 +28,13 @@ final class PointCommands {
                                 "List the restore points of a database, and what they cost.",
                                 PointCommands::list)
                         .examples("acme/shop"),
-                Command.of("point set", ARGUMENTS, "Change when a restore point expires.", PointCommands::set)
+                Command.of(
+                                "point set",
+                                ARGUMENTS,
+                                "Change when a restore point expires, or keep a scheduled one.",
+                                PointCommands::set)
                         .option("--expires TIME", EXPIRES + ".")
-                        .examples(EXAMPLE + " --expires 30d"),
+                        .examples(EXAMPLE + " --expires 30d", "acme/shop end-of-2026-12-31 --expires never"),
                 Command.of("point delete", ARGUMENTS, "Delete a restore point.", PointCommands::delete)
                         .option("-y, --yes", "Do not ask for confirmation.")
                         .examples(EXAMPLE));
@@ -56,7 +61,7 @@ final class PointCommands {
         }
         call.say("Created the restore point. 'spg99 db restore %s --at %s' returns to it."
                 .formatted(call.database(), name));
-        call.printOne(point);
+        print(call, point);
     }
 
     private static boolean isReady(Json point) {
@@ -65,8 +70,12 @@ final class PointCommands {
 
     private static void list(Call call) {
         List<Json> points = call.api().get(listPath(call)).items("items");
-        call.printList(
-                points, "NAME=name", "STATE=state", "AT=at", "LSN=lsn", "EXPIRES=expires_at", "STORAGE=stored_bytes");
+        List<String> columns = new ArrayList<>(
+                List.of("NAME=name", "STATE=state", "AT=at", "LSN=lsn", "EXPIRES=expires_at", "STORAGE=stored_bytes"));
+        if (points.stream().anyMatch(point -> !point.items("stands_for").isEmpty())) {
+            columns.add("STANDS FOR=stands_for");
+        }
+        call.printList(points.stream().map(point -> shown(call, point)).toList(), columns.toArray(String[]::new));
         if (points.isEmpty()) {
             call.say("%s has no restore point.".formatted(call.database()));
         }
@@ -75,8 +84,13 @@ final class PointCommands {
     private static void set(Call call) {
         String text = call.value("--expires")
                 .orElseThrow(() -> Failure.wrongCall("give --expires with a time, a duration like 30d, or never"));
-        call.printOne(call.api()
-                .call("PATCH", path(call), Json.object().with("expires_at", DatabaseCommands.expiry(call, text))));
+        print(
+                call,
+                call.api()
+                        .call(
+                                "PATCH",
+                                path(call),
+                                Json.object().with("expires_at", DatabaseCommands.expiry(call, text))));
     }
 
     private static void delete(Call call) {
@@ -87,6 +101,14 @@ final class PointCommands {
         if (!call.output().isTable()) {
             call.printOne(point);
         }
+    }
+
+    private static void print(Call call, Json point) {
+        call.printOne(shown(call, point));
+    }
+
+    private static Json shown(Call call, Json point) {
+        return call.output().isTable() ? PointSchedules.inWords(point) : point;
     }
 
     private static String listPath(Call call) {

@@ -73,7 +73,7 @@ export class HistoryPage {
 
   refresh() {
     const database = this.host.database;
-    const stamp = [database?.timeline_id, database?.archived_lsn, database?.history_retention, database?.state === 'creating'].join();
+    const stamp = [database?.timeline_id, database?.archived_lsn, database?.history_retention, database?.next_point_at, database?.state === 'creating'].join();
     if (database && (this.problem || stamp !== this.loaded.stamp || Date.now() - this.loaded.time > REFRESH_MS)) {
       this.load(stamp);
       this.points.load();
@@ -331,6 +331,17 @@ function bucketView({ wal_lsn, archived_lsn, archive_lag_seconds }) {
   return html`${t('bucket_behind', { seconds })} <small>${size(lsnDistance(archived_lsn, wal_lsn))} WAL</small>`;
 }
 
+/** @param {Database} database */
+function scheduleView({ point_schedule: schedule = 'none', next_point_at: next, point_overdue: isOverdue }) {
+  if (schedule === 'none') {
+    return nothing;
+  }
+  const due = next
+    ? html`<small class=${isOverdue ? 'problem' : ''}>${t(isOverdue ? 'point_overdue' : 'point_next', { time: moment(next) })}</small>`
+    : nothing;
+  return html`<div class="schedule"><dt>${t('point_schedule')}</dt><dd>${schedule.replaceAll(',', ', ')} ${due}</dd></div>`;
+}
+
 /** @param {Database} database @param {History} history */
 function figuresView(database, { earliest }) {
   const { live_bytes: live, history_bytes: past, history_retention: retention, last_error } = database;
@@ -341,6 +352,7 @@ function figuresView(database, { earliest }) {
         <dt>${t('history_retention')}</dt>
         <dd>${retentionText(retention)} ${may('can_scale') ? html`<small><a href="${addressOf(database)}/settings?setting=history_retention">${t('change_in_settings')}</a></small>` : nothing}</dd>
       </div>
+      ${scheduleView(database)}
       <div><dt>${t('bucket')}</dt><dd>${bucketView(database)}</dd></div>
       <div><dt>${t('live_bytes')}</dt><dd>${size(live)} <small>${t('live_bytes_hint')}</small></dd></div>
       <div><dt>${t('history_bytes')}</dt><dd>${size(past)}</dd></div>

@@ -135,6 +135,9 @@ function problemViews(database, job) {
   return [
     lastErrorView(database),
     lineView(t('held_back'), database.held_back),
+    database.point_overdue
+      ? html`<p class="problem"><b>${t('point_schedule')}:</b> ${t('point_overdue', { time: moment(database.next_point_at) })}</p>`
+      : nothing,
     lineView(`${t('jobs')}, ${ago(job?.at)}`, job?.reason),
     lineView(t('replication'), database.slots?.find(({ warning }) => warning)?.warning),
   ].filter((view) => view !== nothing);

@@ -12,7 +12,18 @@ import { ask, byKey, Refusal, update, why } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./moments.js').Moment} Moment */
-/** @typedef {{name: string, state: string, at: string | null, expires_at: string | null, stored_bytes: number | null}} Point */
+/** @typedef {{period: string, first: string, last: string}} Periods */
+/**
+ * @typedef {object} Point
+ * @property {string} name
+ * @property {string} state
+ * @property {string | null} at
+ * @property {string | null} expires_at
+ * @property {number | null} stored_bytes
+ * @property {boolean} [scheduled]
+ * @property {Periods[]} [stands_for]
+ * @property {boolean} [late]
+ */
 
 export class RestorePoints {
   /** @param {import('./types.js').Host} host */
@@ -72,7 +83,7 @@ export class RestorePoints {
     ask({
       title: t('point_named', point),
       action: t('save'),
-      view: () => expiryView(point.expires_at),
+      view: () => html`${point.scheduled ? html`<p>${t('point_take_over')}</p>` : nothing} ${expiryView(point.expires_at)}`,
       work: async (form) => {
         await patch(`${this.path}/${encodeURIComponent(point.name)}`, { expires_at: expiryIn(form) }, '*');
         await this.load();
@@ -119,12 +130,14 @@ export class RestorePoints {
 }
 
 /** @param {Point} point */
-function factsText({ state, at, expires_at, stored_bytes }) {
+function factsText({ state, at, expires_at, stored_bytes, scheduled, stands_for = [], late }) {
+  const periods = stands_for.map((range) => t(`point_${range.period}${range.first === range.last ? '' : 's'}`, range)).join(', ');
   return [
     state !== 'ready' && t('point_creating'),
     at && moment(at),
+    periods && t(late ? 'point_stands_late' : 'point_stands_for', { periods }),
     stored_bytes !== null && t('point_cost', { size: size(stored_bytes) }),
-    expires_at ? t('point_until', { time: moment(expires_at) }) : t('point_for_ever'),
+    expires_at ? t('point_until', { time: moment(expires_at) }) : t(scheduled ? 'point_by_schedule' : 'point_for_ever'),
   ]
     .filter(Boolean)
     .join(' · ');

@@ -1,7 +1,7 @@
-// Reads the settings that decide when data is deleted, and asks before a change discards history.
+// Reads the settings that decide when data is deleted, and asks before a change discards history or restore points.
 
 import { html } from 'lit-html';
-import { get, pathOf, serverTime } from './api.js';
+import { ApiError, get, pathOf, serverTime } from './api.js';
 import { spanText } from './history-texts.js';
 import { localText } from './local-time.js';
 import { isAmbiguous, parseExpiry, parseSpan } from './moments.js';
@@ -52,6 +52,34 @@ export async function saveRetention(database, retention, save) {
     action: t('shorten'),
     dangerous: true,
     view: () => html`<p>${t(keptFrom - earliest >= 1000 ? 'shorten_discards' : 'shorten_discards_nothing', parts)}</p>`,
+    work: save,
+  });
+}
+
+/**
+ * Saves at once, or after a question if the schedule would delete restore points.
+ *
+ * @param {import('./types.js').Database} database
+ * @param {string} schedule as typed
+ * @param {() => Promise<void>} save
+ */
+export async function saveSchedule(database, schedule, save) {
+  /** @type {{items: {name: string}[]}} */
+  const { items } = await get(`${pathOf(database)}/restore-points?${new URLSearchParams({ not_kept_by: schedule })}`).catch((error) => {
+    // The server refuses to save an unreadable schedule too, and then names the setting.
+    if (error instanceof ApiError && error.status === 400) {
+      return { items: [] };
+    }
+    throw error;
+  });
+  if (items.length === 0) {
+    return save();
+  }
+  ask({
+    title: t('schedule_question', database),
+    action: t('schedule_shorten'),
+    dangerous: true,
+    view: () => html`<p>${t('schedule_deletes')} ${items.map(({ name }) => name).join(', ')}</p>`,
     work: save,
   });
 }

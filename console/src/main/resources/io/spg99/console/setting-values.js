@@ -13,6 +13,9 @@ const GROUPS = ['compute', 'connections', 'limits', 'postgres', 'replication', '
 /** These come first in their groups, because the others depend on them or matter less. */
 const FIRST = ['size', 'autoscale', 'min_profile', 'max_profile', 'standby', 'replicas', 'jobs', 'preload_libraries', 'protected'];
 
+/** For these settings, null would change nothing. @type {Record<string, string | string[]>} */
+const EMPTY = { preload_libraries: [], point_schedule: 'none' };
+
 /** @type {[string, number][]} */
 const UNITS = ['k', 'M', 'G', 'T'].flatMap((prefix, i) => [
   [`${prefix}B`, 1000 ** (i + 1)],
@@ -45,6 +48,9 @@ export function fieldValue(database, { name, form }) {
   if (form === 'on|off') {
     return !!value;
   }
+  if (name === 'point_schedule' && value === 'none') {
+    return '';
+  }
   if (database[`${name}_chosen`] === false) {
     return DEFAULT;
   }
@@ -70,5 +76,5 @@ export function defaultLimits(database, changes, largest) {
 
 /** Returns a field's value as the API takes it. An empty field means none. @param {string} name @param {string | boolean} value */
 export function sentValue(name, value) {
-  return value === '' ? (name === 'preload_libraries' ? [] : null) : value;
+  return value === '' ? (EMPTY[name] ?? null) : value;
 }

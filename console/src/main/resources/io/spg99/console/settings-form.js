@@ -6,7 +6,7 @@ import { ApiError, get, patch, pathOf, serverTime } from './api.js';
 import { moment } from './format.js';
 import { parseExpiry } from './moments.js';
 import { PROFILES, profileText } from './profiles.js';
-import { expiryOf, saveRetention } from './retention.js';
+import { expiryOf, saveRetention, saveSchedule } from './retention.js';
 import { may } from './rights.js';
 import { DEFAULT, defaultLimits, fieldValue, grouped, sentValue } from './setting-values.js';
 import { ask, failedView, loadingView, say, update, why } from './ui.js';
@@ -98,11 +98,14 @@ export class SettingsForm {
     update();
   }
 
-  /** Asks first if the change deletes slots or history. @param {Database} database @param {Record<string, unknown>} settings @param {() => Promise<void>} send */
+  /** Asks first if the change deletes slots, history or restore points. @param {Database} database @param {Record<string, unknown>} settings @param {() => Promise<void>} send */
   async confirm(database, settings, send) {
-    const typed = String(settings.history_retention ?? '');
-    const retention = typed.trim().toLowerCase() === DEFAULT ? this.offered?.items.find(({ name }) => name === 'history_retention')?.default : typed;
-    const next = () => (retention ? saveRetention(database, retention, send) : send());
+    const [retention, schedule] = ['history_retention', 'point_schedule'].map((setting) => {
+      const typed = String(settings[setting] ?? '');
+      return typed.trim().toLowerCase() === DEFAULT ? this.offered?.items.find(({ name }) => name === setting)?.default : typed;
+    });
+    const last = () => (schedule ? saveSchedule(database, schedule, send) : send());
+    const next = () => (retention ? saveRetention(database, retention, last) : last());
     if (settings.logical_replication === false) {
       ask({
         title: t('logical_off_question', database),

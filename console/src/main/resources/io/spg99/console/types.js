@@ -57,6 +57,9 @@
  * @property {string | null} branched_at
  * @property {string | null} branched_lsn
  * @property {string} history_retention
+ * @property {string} [point_schedule]
+ * @property {string | null} [next_point_at]
+ * @property {boolean} [point_overdue]
  * @property {string | null} expires_at
  * @property {string | null} archived_lsn
  * @property {number} archive_lag_seconds

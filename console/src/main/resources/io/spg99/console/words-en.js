@@ -184,6 +184,8 @@ export default {
   preload_libraries: 'Preload libraries',
   history: 'History',
   history_retention: 'History retention',
+  point_schedule: 'Scheduled restore points',
+  point_overdue: 'The next one has been due since {time}.',
   expires_at: 'Delete automatically',
   expires_in: 'expires {when}',
   create_branch: 'Create branch',

@@ -184,6 +184,8 @@ export default {
   pool_mode: 'Режим пула',
   history: 'История',
   history_retention: 'Срок хранения истории',
+  point_schedule: 'Точки восстановления по расписанию',
+  point_overdue: 'Следующая точка должна была появиться {time}.',
   expires_at: 'Автоматическое удаление',
   expires_in: 'удалится {when}',
   create_branch: 'Создать ветку',

@@ -121,6 +121,13 @@ public enum DatabaseSetting {
             "How far back it can be restored: 0, 12h, up to 35d.",
             FOR_BRANCH_KEYS,
             new Guard("can_delete", "deletes older history")),
+    POINT_SCHEDULE(
+            DELETION,
+            new PointSchedule.Type(),
+            PointSchedule.NONE,
+            "The restore points to keep: daily=7,weekly=4,monthly=12; or none.",
+            new Guard("can_delete", "deletes scheduled restore points"),
+            new OldestFormat(17)),
     EXPIRES_AT(
             DELETION,
             new ValueType.Expiry(),

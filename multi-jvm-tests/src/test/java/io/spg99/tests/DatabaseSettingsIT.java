@@ -52,6 +52,7 @@ class DatabaseSettingsIT {
             case MAX_STORAGE_BYTES -> 10_000_000_000L;
             case MAX_WAL_RATE -> 20_000_000;
             case HISTORY_RETENTION -> "7d";
+            case POINT_SCHEDULE -> "daily=7,monthly=12";
             case EXPIRES_AT -> "2099-01-01T00:00:00Z";
             case LOCALE -> "de-DE";
             case LC_CTYPE -> "C";

@@ -152,7 +152,9 @@ final class ControlRole {
                 Optional.of(rotation),
                 Optional.of(unknownTimelines(catalog, formats)));
         startApi(apiSettings(), services);
-        new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+        Reconciler reconciler = new Reconciler(catalog, databases);
+        reconciler.bindTo(node.resources().meters());
+        reconciler.keepRunning(system, RECONCILE_INTERVAL);
         JobWaker jobs = new JobWaker(catalog, databases, system, ClusterClock.CLOCK);
         jobs.metric().register(node.resources().meters());
         jobs.keepRunning();

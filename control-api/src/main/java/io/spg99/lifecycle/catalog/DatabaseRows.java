@@ -23,6 +23,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.storage.thread.Delay;
@@ -309,6 +310,19 @@ public final class DatabaseRows implements DatabaseCatalog {
     /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */
     public CompletionStage<Set<String>> builds() {
         return sql.transaction(connection -> Tallies.by(connection, "build").keySet());
+    }
+
+    /** Counts the databases whose scheduled restore point is overdue. It reads only those whose actors have work to do. */
+    CompletionStage<Long> countOverduePoints() {
+        String select = """
+                SELECT count(*) FROM catalog.database
+                WHERE view ->> 'history_due_at' <= ? AND view ->> 'next_point_at' <= ?""";
+        String limit = clock.instant().minus(HistoryView.POINT_OVERDUE_AFTER).toString();
+        return sql.transaction(connection -> {
+            update(connection, "SET LOCAL enable_seqscan = off");
+            return query(connection, select, row -> row.getLong(1), limit, limit)
+                    .getFirst();
+        });
     }
 
     /** Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
  * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
  * It also completes renames and undeletes, and starts the databases that have an enabled subscription.
- * Each run also deletes the logins and keys that have expired.
+ * Each run also deletes the logins and keys that have expired, and counts the overdue restore points.
  */
 public final class Reconciler {
 
@@ -32,10 +34,18 @@ public final class Reconciler {
     private final DatabaseRows rows;
     private final Databases databases;
 
+    private volatile long overduePoints;
+
     public Reconciler(Catalog catalog, Databases databases) {
         this.catalog = catalog;
         this.rows = catalog.databases();
         this.databases = databases;
+    }
+
+    public void bindTo(MeterRegistry meters) {
+        Gauge.builder("spg99.point.overdue.databases", () -> overduePoints)
+                .description("databases whose scheduled restore point is overdue")
+                .register(meters);
     }
 
     /** Runs now and again after each pause, until cancelled: a lost node's databases are noticed while others live on. */
@@ -62,7 +72,10 @@ public final class Reconciler {
 
     /** Completes with the number of databases seen to. A database that does not answer is logged and left as it is. */
     public CompletionStage<Integer> run() {
-        return startSubscribers("").thenCompose(started -> from("", 0)).thenCombine(sweep(), (seen, swept) -> seen);
+        return startSubscribers("")
+                .thenCompose(started -> from("", 0))
+                .thenCombine(sweep(), (seen, swept) -> seen)
+                .thenCombine(rows.countOverduePoints().thenAccept(count -> overduePoints = count), (seen, set) -> seen);
     }
 
     private CompletionStage<Done> sweep() {

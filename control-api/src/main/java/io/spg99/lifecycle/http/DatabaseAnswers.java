@@ -8,6 +8,7 @@ import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.operation.Applied;
 import io.spg99.lifecycle.operation.SettingsTag;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.time.ClusterClock;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,7 @@ record DatabaseAnswers(ApiServices services) {
     static ObjectNode json(DatabaseView view) {
         ObjectNode json = Json.MAPPER.valueToTree(view);
         json.remove("more");
+        json.put("point_overdue", view.history().hasOverduePoint(ClusterClock.now()));
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             if (!json.has(setting.field()) && setting != DatabaseSetting.ALLOWED_ADDRESSES) {
                 json.set(setting.field(), Json.MAPPER.valueToTree(setting.type().json(setting.valueIn(view.more()))));

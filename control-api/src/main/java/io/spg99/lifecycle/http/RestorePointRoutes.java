@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -13,6 +14,9 @@ import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.preflight.Action;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.PointSchedule;
+import io.spg99.settings.ValueType;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -28,12 +32,13 @@ record RestorePointRoutes(ApiServices services) {
     private static final String NAME = "name";
     private static final String AT = "at";
     private static final String EXPIRY = "expires_at";
+    private static final String NOT_KEPT_BY = "not_kept_by";
 
     List<Route> routes() {
         String all = "/v2/tenants/{tenant}/dbs/{database}/restore-points";
         String one = all + "/{point}";
         return List.of(
-                Route.get(all, this::list),
+                Route.get(all, this::list).query(NOT_KEPT_BY),
                 Route.post(all, this::create)
                         .needs(Permission.CAN_CREATE_DB)
                         .forLimitedKeys()
@@ -53,8 +58,18 @@ record RestorePointRoutes(ApiServices services) {
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        return askExisting(request, new PointRequest.Show(Optional.empty()))
+        return request.query(NOT_KEPT_BY)
+                .map(text -> askExisting(request, new PointRequest.NotKeptBy(schedule(text)), Format.V17))
+                .orElseGet(() -> askExisting(request, new PointRequest.Show(Optional.empty()), Format.V5))
                 .thenApply(points -> Responses.ok(new Page<>(points, points.size())));
+    }
+
+    private static PointSchedule schedule(String text) {
+        ValueType type = DatabaseSetting.POINT_SCHEDULE.type();
+        return type.parse(text.strip())
+                .map(PointSchedule::of)
+                .orElseThrow(() ->
+                        ApiError.badField(NOT_KEPT_BY, "parameter \"" + NOT_KEPT_BY + "\" must be " + type.rule()));
     }
 
     private CompletionStage<HttpResponse> create(ApiRequest request) {
@@ -111,7 +126,7 @@ record RestorePointRoutes(ApiServices services) {
 
     private CompletionStage<HttpResponse> askOne(
             ApiRequest request, String name, Function<String, PointRequest> about) {
-        return askExisting(request, about.apply(name)).thenApply(points -> {
+        return askExisting(request, about.apply(name), Format.V5).thenApply(points -> {
             if (points.isEmpty()) {
                 throw ApiError.notFound(
                         "the database has no restore point \"" + name + "\": GET …/restore-points lists its points");
@@ -120,11 +135,12 @@ record RestorePointRoutes(ApiServices services) {
         });
     }
 
-    /** Before format 5 is in use there are no points, and the actor may run on an older node that would not answer. */
-    private CompletionStage<List<RestorePointView>> askExisting(ApiRequest request, PointRequest question) {
+    /** Before their format is in use there are no such points, and the actor may run on an older node that would not answer. */
+    private CompletionStage<List<RestorePointView>> askExisting(
+            ApiRequest request, PointRequest question, Format format) {
         Catalog catalog = services.catalog();
         return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> catalog.requires(Feature.RESTORE_POINTS.format())
+                .thenCompose(row -> catalog.requires(format)
                         .thenCompose(used -> used ? ask(row, question) : completedStage(List.of())));
     }
 

@@ -68,7 +68,12 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
                         named,
                         setting -> setting.is(Trait.INHERITED)
                                 ? StoredSettings.value(setting, parent, addresses)
-                                : valueOfCopy(setting)));
+                                : valueOfBranch(setting)));
+    }
+
+    /** Most branches are previews, so only a branch that asks for the operator's schedule gets it. */
+    private String valueOfBranch(DatabaseSetting setting) {
+        return setting == DatabaseSetting.POINT_SCHEDULE ? setting.defaultValue() : valueOfCopy(setting);
     }
 
     private CompletionStage<Initial> initial(
@@ -86,7 +91,12 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
         List<String> addresses =
                 ValueType.Addresses.ranges(all.computeIfAbsent(DatabaseSetting.ALLOWED_ADDRESSES, unnamed));
         Initial initial = new Initial(sized.size().orElseThrow(), sized.tunables(), addresses);
-        return requireFormats(named, unnamed).thenApply(done -> initial);
+        // An older node could not read the events of a schedule, so the operator's default needs the format too.
+        DatabaseSetting schedule = DatabaseSetting.POINT_SCHEDULE;
+        return requireFormats(named, unnamed)
+                .thenCompose(done -> requireFormats(
+                        Map.of(schedule, schedule.valueIn(sized.tunables().more())), DatabaseSetting::defaultValue))
+                .thenApply(done -> initial);
     }
 
     CompletionStage<Sizing.Result> forChange(

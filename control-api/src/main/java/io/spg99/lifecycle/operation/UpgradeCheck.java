@@ -141,7 +141,10 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
                             if (!(points instanceof HistoryReply.Points all)) {
                                 throw Sources.refusal(found.row(), points);
                             }
-                            return all.points().size() >= RestorePoint.MOST
+                            return all.points().stream()
+                                                    .filter(point -> !point.scheduled())
+                                                    .count()
+                                            >= RestorePoint.MOST
                                     ? List.of(Fact.Plain.FULL_POINTS)
                                     : List.of();
                         });

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.job.JobObstacle;
@@ -1049,6 +1050,36 @@ class CatalogTest {
                 Stream.of(plain, off, app)
                         .map(spec -> get(rows.jobs().mayHaveJobs(spec.databaseId())))
                         .toList());
+    }
+
+    @Test
+    void givenScheduledPoints_whenReconciled_thenOnlyDueActorsRun_andTheOverdueOnesAreCounted() throws SQLException {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        Map<String, Integer> minutesAgo = Map.of("overdue", 70, "due", 50, "tomorrow", -1440);
+        for (String name : List.of("overdue", "due", "tomorrow", "unchanged")) {
+            DatabaseSpec spec = spec(tenant, name);
+            get(catalog.databases().add(spec));
+            get(catalog.databases().project(view(spec, "stopped"), 1));
+        }
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            for (Map.Entry<String, Integer> entry : minutesAgo.entrySet()) {
+                statement.execute("""
+                        UPDATE catalog.database SET view = view || '{"history_due_at": "%1$s", "next_point_at": "%1$s"}'
+                        WHERE name = '%2$s'""".formatted(Instant.now().minusSeconds(60L * entry.getValue()), entry.getKey()));
+            }
+        }
+        Databases busy = (Databases) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Databases.class},
+                (proxy, method, arguments) -> CompletableFuture.completedStage(new DatabaseReply.Unavailable("busy")));
+        Reconciler reconciler = new Reconciler(catalog, busy);
+        SimpleMeterRegistry meters = new SimpleMeterRegistry();
+        reconciler.bindTo(meters);
+
+        assertEquals(2, get(reconciler.run()));
+
+        assertEquals(1, meters.get("spg99.point.overdue.databases").gauge().value());
     }
 
     @Test

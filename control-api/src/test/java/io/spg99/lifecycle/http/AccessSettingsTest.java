@@ -47,7 +47,7 @@ class AccessSettingsTest {
             // A replica and a pool check the same logins as the writer.
             case REPLICAS, POOL_MODE, ROLE_POOL_MODE -> Optional.empty();
             // These decide how long data exists. Reading the history needs can_create_db.
-            case HISTORY_RETENTION, EXPIRES_AT, PROTECTED -> Optional.empty();
+            case HISTORY_RETENTION, POINT_SCHEDULE, EXPIRES_AT, PROTECTED -> Optional.empty();
             // A job gives no client access. Turning jobs on has a guard of its own.
             case JOBS -> Optional.empty();
             // A standby admits no client.

@@ -367,6 +367,7 @@ record CommandRouter(
 
     private Effect<DatabaseEvent, DatabaseState> onProjected(Existing database, Outcome<Done> outcome) {
         parts.standby.onProjected(outcome);
+        parts.historyEvents.onProjected(outcome);
         return perform(database, parts.projection.onProjected(database, outcome));
     }
 
@@ -454,7 +455,7 @@ record CommandRouter(
             case RESPAWN_QUORUM -> runNow(() -> parts.storageEvents.askQuorumAgain(database));
             case ARCHIVE, FIND_END, CATCH_UP_DEADLINE, RESTORE_PAUSE, RESTORE_DEADLINE, RESTORE_ANSWER, EXPIRY ->
                 perform(database, parts.historyEvents.onElapsed(database, timer));
-            case MAX_PAUSE, POINT_PAUSE, POINT_ANSWER, RECORD_ARCHIVE ->
+            case MAX_PAUSE, POINT_PAUSE, POINT_ANSWER, SCHEDULE_PAUSE, RECORD_ARCHIVE ->
                 perform(database, parts.historyEvents.onElapsed(database, timer));
             case FRESH_CHECKPOINT -> runNow(() -> parts.checkpoints.release(database));
             case TELL_WAKE -> runNow(() -> parts.projection.publish(database));

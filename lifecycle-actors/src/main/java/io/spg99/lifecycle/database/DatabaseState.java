@@ -31,6 +31,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.ScheduleAdvanced;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StandbyStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
@@ -48,10 +49,13 @@ import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Deletion;
+import io.spg99.lifecycle.model.DuePoint;
 import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.PointSchedule;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -97,6 +101,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
      * @param past empty for a database that began empty and has had one timeline and no restore point
      * @param deletion empty unless the database is hidden, or was undeleted
      * @param jobsOnSince when the setting {@code jobs} was last turned on; empty if it never was off
+     * @param duePoint empty without a schedule, and while the database sleeps in the state of its newest scheduled point
      */
     record Existing(
             Lifecycle lifecycle,
@@ -113,8 +118,45 @@ public sealed interface DatabaseState extends LifecycleMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Measures> known,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Timelines> past,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deletion> deletion,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> jobsOnSince)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> jobsOnSince,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DuePoint> duePoint)
             implements DatabaseState {
+
+        /** A database for which no scheduled restore point is due. */
+        public Existing(
+                Lifecycle lifecycle,
+                DatabaseSpec spec,
+                Optional<BaseMade> base,
+                int generation,
+                Optional<WriterAddress> writer,
+                int configured,
+                int failures,
+                Optional<String> lastError,
+                Instant createdAt,
+                Optional<Instant> lastUsed,
+                Optional<Scaling> scale,
+                Optional<Measures> known,
+                Optional<Timelines> past,
+                Optional<Deletion> deletion,
+                Optional<Instant> jobsOnSince) {
+            this(
+                    lifecycle,
+                    spec,
+                    base,
+                    generation,
+                    writer,
+                    configured,
+                    failures,
+                    lastError,
+                    createdAt,
+                    lastUsed,
+                    scale,
+                    known,
+                    past,
+                    deletion,
+                    jobsOnSince,
+                    Optional.empty());
+        }
 
         /** A database whose jobs were never turned on again. */
         public Existing(
@@ -254,6 +296,10 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     .orElse(usual);
         }
 
+        public PointSchedule pointSchedule() {
+            return PointSchedule.in(spec.tunables().more());
+        }
+
         public Scaling scaling() {
             return scale.orElse(Scaling.INITIAL);
         }
@@ -321,6 +367,29 @@ public sealed interface DatabaseState extends LifecycleMessage {
                 draft.configured = mayHaveSlots ? 0 : configured;
                 draft.jobsOnSince = turnsJobsOn ? Optional.of(at) : jobsOnSince;
             });
+        }
+
+        private Existing withDue(Optional<DuePoint> due) {
+            return due.equals(duePoint) ? this : with(draft -> draft.duePoint = due);
+        }
+
+        /** Makes a scheduled point due if the event lets the database differ from the newest one, or has removed that. */
+        private Existing scheduledAfter(DatabaseEvent event) {
+            PointSchedule schedule = pointSchedule();
+            Optional<RestorePoint> newest = timelines().newestScheduled();
+            if (schedule.keepsNothing()) {
+                return newest.map(point -> with(timelines().withPoint(point.closed(duePoint, event.at()))))
+                        .orElse(this)
+                        .withDue(Optional.empty());
+            }
+            if (duePoint.isPresent()) {
+                return event instanceof TunablesChanged
+                        ? withDue(duePoint.map(due -> due.under(schedule, event.at())))
+                        : this;
+            }
+            return newest.isEmpty() || event instanceof GenerationStarting || event instanceof TimelineReplaced
+                    ? withDue(Optional.of(DuePoint.after(event.at(), schedule)))
+                    : this;
         }
 
         /** Only the managed configuration renames PostgreSQL's database, so the next writer must apply it. */
@@ -500,6 +569,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         private Optional<Timelines> past;
         private Optional<Deletion> deletion;
         private Optional<Instant> jobsOnSince;
+        private Optional<DuePoint> duePoint;
 
         private Draft(Existing from) {
             createdAt = from.createdAt;
@@ -517,6 +587,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             past = from.past;
             deletion = from.deletion;
             jobsOnSince = from.jobsOnSince;
+            duePoint = from.duePoint;
         }
 
         private void serves(WriterAddress address, int version) {
@@ -542,7 +613,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     known,
                     past,
                     deletion,
-                    jobsOnSince);
+                    jobsOnSince,
+                    duePoint);
         }
     }
 
@@ -560,7 +632,9 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case Absent absent -> begin(event, next);
             case Gone gone -> gone;
             case Existing database ->
-                next == Lifecycle.DELETED ? new Gone() : apply(database.to(next).scaled(event), event);
+                next == Lifecycle.DELETED
+                        ? new Gone()
+                        : apply(database.to(next).scaled(event), event).scheduledAfter(event);
         };
     }
 
@@ -609,6 +683,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case FormerTimelineDeleted e -> database.with(database.timelines().without(e.timelineId()));
             case RestorePointSet e -> database.with(database.timelines().withPoint(e.point()));
             case RestorePointRemoved e -> database.with(database.timelines().withoutPoint(e.timelineId()));
+            case ScheduleAdvanced e -> database.withDue(e.due());
             case DatabaseHidden e -> database.hidden(e);
             case DatabaseUndeleted e -> database.undeleted(e);
             case DeletionStarted e -> database;

@@ -27,6 +27,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.ScheduleAdvanced;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StandbyStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
@@ -101,6 +102,7 @@ public enum Lifecycle {
                     keeps(FormerTimelineDeleted.class, STOPPED, BOOTING, READY, STOPPING, ERROR),
                     keeps(RestorePointSet.class, STOPPED, BOOTING, READY, STOPPING, ERROR),
                     keeps(RestorePointRemoved.class, STOPPED, BOOTING, READY, STOPPING, ERROR),
+                    keeps(ScheduleAdvanced.class, STOPPED, BOOTING, READY, STOPPING, ERROR),
                     keeps(GenerationStarting.class, BOOTING),
                     keeps(GenerationFailed.class, BOOTING),
                     keeps(HandoffStarted.class, READY),

@@ -308,6 +308,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
             case PointRequest.Create create -> changePoint(databaseId, create, newId());
             case PointRequest.Delete delete -> deletePoint(databaseId, delete);
             case PointRequest.Show show -> askPoints(databaseId, show);
+            case PointRequest.NotKeptBy other -> askPoints(databaseId, other);
             case PointRequest.SetExpiry set -> askPoints(databaseId, set);
         };
     }

@@ -246,9 +246,36 @@ public record Timelines(
                 .isPresent();
     }
 
-    /** Returns the oldest restore point whose seal has not ended. */
+    /** Returns the oldest restore point whose seal has not ended, of those that no schedule has made. */
     public Optional<RestorePoint> unsealedPoint() {
-        return points.stream().filter(point -> point.kept().isEmpty()).findFirst();
+        return points.stream()
+                .filter(point -> point.kept().isEmpty() && point.scheduled().isEmpty())
+                .findFirst();
+    }
+
+    public Optional<RestorePoint> unsealedScheduled() {
+        return points.stream()
+                .filter(point -> point.kept().isEmpty() && point.scheduled().isPresent())
+                .findFirst();
+    }
+
+    /** Returns the sealed point that stands for all periods until the database changes. */
+    public Optional<RestorePoint> newestScheduled() {
+        return points.stream()
+                .filter(point -> point.scheduled()
+                        .filter(periods -> periods.until().isEmpty())
+                        .isPresent())
+                .findFirst();
+    }
+
+    /** Counts the points that the schedule deletes. */
+    public long scheduledPoints() {
+        return points.stream().filter(RestorePoint::followsSchedule).count();
+    }
+
+    /** Returns true if users can keep no further point. */
+    public boolean hasMostPoints() {
+        return points.size() - scheduledPoints() >= RestorePoint.MOST;
     }
 
     /** Returns what came back with the current timeline, for as long as the one before it is in the history. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.storage.history.Preparation;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,6 +29,7 @@ import java.util.Optional;
  * @param prepared present for a masked or schema-only branch
  * @param deletedAt present once a deleted database whose data is kept has no writer; the catalog then hides it
  * @param purgeAt until when a deleted database can be undeleted; empty if its deletion is final
+ * @param nextPointAt when the next scheduled restore point is made, if the database has changed by then
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record HistoryView(
@@ -48,12 +50,58 @@ public record HistoryView(
         Optional<String> postgresBuild,
         Optional<PreparedView> prepared,
         Optional<Instant> deletedAt,
-        Optional<Instant> purgeAt) {
+        Optional<Instant> purgeAt,
+        Optional<Instant> nextPointAt) {
+
+    /** A scheduled restore point counts as overdue this long after its time. */
+    public static final Duration POINT_OVERDUE_AFTER = Duration.ofHours(1);
 
     public HistoryView {
         // Earlier releases wrote views without these fields.
         historyRetention = Objects.requireNonNullElse(historyRetention, Retention.DEFAULT.formatHistory());
         restoring = Objects.requireNonNullElse(restoring, false);
+    }
+
+    /** Of a database for which no scheduled restore point is due. */
+    public HistoryView(
+            Optional<String> parent,
+            Optional<String> parentId,
+            Optional<Instant> branchedAt,
+            Optional<String> branchedLsn,
+            String historyRetention,
+            Optional<Instant> expiresAt,
+            Optional<Instant> archivedAt,
+            Optional<String> archivedLsn,
+            long archiveLagSeconds,
+            Optional<Long> historyBytes,
+            Boolean restoring,
+            Optional<Instant> historyDueAt,
+            Optional<Long> liveBytes,
+            Optional<BroughtBack> broughtBack,
+            Optional<String> postgresBuild,
+            Optional<PreparedView> prepared,
+            Optional<Instant> deletedAt,
+            Optional<Instant> purgeAt) {
+        this(
+                parent,
+                parentId,
+                branchedAt,
+                branchedLsn,
+                historyRetention,
+                expiresAt,
+                archivedAt,
+                archivedLsn,
+                archiveLagSeconds,
+                historyBytes,
+                restoring,
+                historyDueAt,
+                liveBytes,
+                broughtBack,
+                postgresBuild,
+                prepared,
+                deletedAt,
+                purgeAt,
+                Optional.empty());
     }
 
     /** Of a database that is not deleted. */
@@ -194,6 +242,12 @@ public record HistoryView(
                 historyDueAt,
                 Optional.empty(),
                 Optional.empty());
+    }
+
+    public boolean hasOverduePoint(Instant now) {
+        return nextPointAt
+                .filter(due -> due.plus(POINT_OVERDUE_AFTER).isBefore(now))
+                .isPresent();
     }
 
     /** Of a database of which nothing is known but what it was asked to be. */

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.spg99.settings.PointSchedule;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -10,6 +11,7 @@ import java.util.Optional;
 @JsonSubTypes({
     @JsonSubTypes.Type(value = PointRequest.Create.class, name = "create"),
     @JsonSubTypes.Type(value = PointRequest.Show.class, name = "show"),
+    @JsonSubTypes.Type(value = PointRequest.NotKeptBy.class, name = "not-kept-by"),
     @JsonSubTypes.Type(value = PointRequest.SetExpiry.class, name = "set-expiry"),
     @JsonSubTypes.Type(value = PointRequest.Delete.class, name = "delete")
 })
@@ -19,6 +21,9 @@ public sealed interface PointRequest {
 
     /** @param name empty for all points, the newest first */
     record Show(Optional<String> name) implements PointRequest {}
+
+    /** Lists the points that this schedule would delete, the newest first. Only a node of format 17 knows it. */
+    record NotKeptBy(PointSchedule schedule) implements PointRequest {}
 
     record SetExpiry(String name, Optional<Instant> expiresAt) implements PointRequest {}
 

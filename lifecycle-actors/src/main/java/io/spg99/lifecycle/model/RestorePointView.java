@@ -2,7 +2,10 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.settings.PointSchedule;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -10,6 +13,9 @@ import java.util.Optional;
  *
  * @param state {@code creating} or {@code ready}
  * @param storedBytes the size of the point's objects that the database's newest snapshot does not use, if it is known
+ * @param scheduled the database's schedule deletes the point, at {@code expiresAt} or later
+ * @param standsFor the kept periods at whose end the database had this state
+ * @param late the point's moment is after the end of one of these periods, because the history lacked that end
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record RestorePointView(
@@ -20,9 +26,32 @@ public record RestorePointView(
         Instant createdAt,
         Optional<Instant> expiresAt,
         Optional<Long> storedBytes,
-        Optional<String> operationId) {
+        Optional<String> operationId,
+        Boolean scheduled,
+        List<PointSchedule.Periods> standsFor,
+        Boolean late) {
 
     public static final String READY = "ready";
+
+    public RestorePointView {
+        // An earlier release sends none of these.
+        scheduled = Objects.requireNonNullElse(scheduled, false);
+        standsFor = List.copyOf(Objects.requireNonNullElse(standsFor, List.of()));
+        late = Objects.requireNonNullElse(late, false);
+    }
+
+    /** No schedule has made the point. */
+    public RestorePointView(
+            String name,
+            String state,
+            Optional<Instant> at,
+            Optional<String> lsn,
+            Instant createdAt,
+            Optional<Instant> expiresAt,
+            Optional<Long> storedBytes,
+            Optional<String> operationId) {
+        this(name, state, at, lsn, createdAt, expiresAt, storedBytes, operationId, false, List.of(), false);
+    }
 
     /** The point has no record of its creation, as in the answers of earlier releases. */
     public RestorePointView(
@@ -34,6 +63,13 @@ public record RestorePointView(
             Optional<Instant> expiresAt,
             Optional<Long> storedBytes) {
         this(name, state, at, lsn, createdAt, expiresAt, storedBytes, Optional.empty());
+    }
+
+    /** Adds what the schedule says about a point that it has made. */
+    public RestorePointView withSchedule(
+            boolean follows, Optional<Instant> deletion, List<PointSchedule.Periods> periods, boolean afterAnEnd) {
+        return new RestorePointView(
+                name, state, at, lsn, createdAt, deletion, storedBytes, operationId, follows, periods, afterAnEnd);
     }
 
     public static RestorePointView of(RestorePoint point, Optional<Long> storedBytes) {

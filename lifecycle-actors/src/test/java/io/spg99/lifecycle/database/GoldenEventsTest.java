@@ -24,6 +24,7 @@ import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Readers;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
@@ -168,6 +169,21 @@ class GoldenEventsTest {
         Copy from = new Copy(Samples.POINT.source().orElseThrow(), true);
 
         check(DatabaseState.transition(state, new RestoreStarted("1".repeat(32), from, Samples.AT)), ".point");
+    }
+
+    @Test
+    void theStateOfADatabaseWithAScheduleIsRead() throws Exception {
+        RestorePoint point = RestorePoint.ofSchedule(
+                        "end-of-2026-11-21", Samples.TIMELINE, Samples.SOURCE, Samples.AT, Samples.AT)
+                .sealed(new Sealed("image", Samples.RESTORED.timeline(), new Lsn(8), Optional.empty(), List.of(), 1));
+        DatabaseEvent newest = new DatabaseEvent.RestorePointSet(point.asNewest(Optional.of(Samples.AT)), Samples.AT);
+        Tunables scheduled = StoredSettings.with(Samples.TUNABLES, DatabaseSetting.POINT_SCHEDULE, "daily=7,weekly=4");
+        DatabaseState state = DatabaseState.transition(
+                LifecycleTest.in(Lifecycle.STOPPED), new TunablesChanged(scheduled, Samples.AT));
+
+        check(new DatabaseEvent.RestorePointSet(point.expiring(Optional.empty()), Samples.AT), ".scheduled");
+        check(new DatabaseEvent.ScheduleAdvanced(Optional.empty(), Samples.AT), ".unchanged");
+        check(DatabaseState.transition(state, newest), ".schedule");
     }
 
     @Test

@@ -41,6 +41,7 @@ import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.DuePoint;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
@@ -162,6 +163,8 @@ public final class Samples {
             new FormerTimelineDeleted(TIMELINE.value(), AT),
             new RestorePointSet(POINT, AT),
             new RestorePointRemoved(POINT.timelineId(), AT),
+            new DatabaseEvent.ScheduleAdvanced(
+                    Optional.of(new DuePoint(AT, Instant.parse("2026-11-23T00:00:00Z"))), AT),
             new DatabaseEvent.DatabaseHidden(AT.plusSeconds(3600), AT),
             new DatabaseEvent.DatabaseUndeleted("shop", "acme", AT),
             new DeletionStarted(AT),

@@ -115,6 +115,9 @@ final class World {
     /** Whether the pools answer the freeze before a sleep by themselves. */
     final AtomicBoolean drainsForSleep = new AtomicBoolean(true);
 
+    /** Whether the Safekeepers answer the deletion of a timeline by themselves. */
+    final AtomicBoolean deletesTimelines = new AtomicBoolean();
+
     final TestProbe<ClusterSharding.ShardCommand> shard;
     final TestProbe<DatabaseReply> replies;
     final TestProbe<LeaseEvent> gateway;
@@ -227,7 +230,8 @@ final class World {
                         base -> passOn(
                                 quorum,
                                 quorumChild,
-                                command -> !(command instanceof QuorumCommand.HasReplicas)
+                                command -> !answersDeletion(command)
+                                        && !(command instanceof QuorumCommand.HasReplicas)
                                         && (archives || !(command instanceof QuorumCommand.Confirm))),
                         this::generation,
                         this::pools,
@@ -320,6 +324,14 @@ final class World {
                         new ReplicaPlacement(kit.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty()),
                         new ReplicaMetrics(meters)));
         this.database = spawnDatabase();
+    }
+
+    private boolean answersDeletion(QuorumCommand command) {
+        if (command instanceof QuorumCommand.Delete delete && deletesTimelines.get()) {
+            delete.replyTo().tell(new QuorumReply.Deleted());
+            return true;
+        }
+        return false;
     }
 
     private ActorRef<Database.Command> spawnDatabase() {
@@ -739,6 +751,7 @@ final class World {
         volatile List<RoleLogin> sealedLogins = List.of();
         final AtomicInteger made = new AtomicInteger();
         final AtomicInteger deleted = new AtomicInteger();
+        final Set<TimelineId> deletedTimelines = ConcurrentHashMap.newKeySet();
         final AtomicInteger failures = new AtomicInteger();
 
         @Override
@@ -766,6 +779,7 @@ final class World {
                 return CompletableFuture.failedStage(new IllegalStateException("no storage"));
             }
             deleted.incrementAndGet();
+            deletedTimelines.add(timeline);
             return CompletableFuture.completedStage(Done.getInstance());
         }
     }

@@ -127,6 +127,67 @@ class ConsolePagesIT {
     }
 
     @Test
+    void givenASchedule_thenItsPointsSayWhatTheyStandFor_andAShorterOneAsksFirst() {
+        String path = "/v2/tenants/demo/dbs/kept";
+        dev.api().post("/v2/tenants/demo/dbs", "{\"name\": \"kept\"}");
+        page("#/databases/demo/kept/settings");
+        browser.write("input[name=point_schedule]", "12m");
+        browser.click("button", "Save");
+        browser.see(".settings footer .problem", "daily=7,weekly=4,monthly=12");
+        browser.write("input[name=point_schedule]", "monthly=12, daily=7");
+        browser.click("button", "Save");
+        awaitSchedule("daily=7,monthly=12");
+
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            Map<String, ?> days = Map.of("period", "day", "first", "2026-12-30", "last", "2026-12-31");
+            Map<String, ?> month = Map.of("period", "month", "first", "2026-12", "last", "2026-12");
+            Map<String, ?> point = Map.of(
+                    "name",
+                    "end-of-2026-12-30",
+                    "state",
+                    "ready",
+                    "stored_bytes",
+                    0,
+                    "scheduled",
+                    true,
+                    "stands_for",
+                    List.of(days, month));
+            answers.give(path + "/restore-points", Map.of("items", List.of(point)));
+            browser.click(".tabs a", "History");
+            browser.see(".retained .schedule", "Next point");
+            browser.see(".points li", "the end of the days 2026-12-30 to 2026-12-31, the month 2026-12");
+            browser.see(".points li", "kept by the schedule");
+            check();
+
+            browser.click(".tabs a", "Settings");
+            // Clearing a field fires no event, but this Backspace does.
+            browser.write("input[name=point_schedule]", "x\uE003");
+            browser.click("button", "Save");
+            browser.see("dialog", "deleted for good: end-of-2026-12-30");
+            awaitSchedule("daily=7,monthly=12");
+            browser.click("dialog button", "Delete the points");
+            awaitSchedule("none");
+
+            ObjectNode overdue = dev.api().database("demo", "kept").deepCopy();
+            overdue.put("point_overdue", true).put("next_point_at", "2026-12-31T03:00:00Z");
+            page("#/databases");
+            answers.give(path, overdue);
+            page("#/databases/demo/kept");
+            browser.see(".problems .problem", "The next one has been due since");
+        }
+        dev.api().delete(path + "?purge=true");
+    }
+
+    private void awaitSchedule(String schedule) {
+        dev.api()
+                .awaitDatabase(
+                        "demo",
+                        "kept",
+                        Limits.HANG,
+                        now -> now.path("point_schedule").asText().equals(schedule));
+    }
+
+    @Test
     void givenADroppedColumn_whenItsCommitIsChosen_thenTheDiffShowsItAndTheTableComesBack() {
         dev.api().post("/v2/tenants/demo/dbs", "{\"name\": \"migrated\"}");
         DataTabs migrated = new DataTabs(browser, dev.api(), "migrated");

@@ -9,6 +9,7 @@ import java.util.concurrent.CountDownLatch;
 public final class FairPermits {
 
     private final FairQueue<CountDownLatch> queue = new FairQueue<>();
+    private final FairQueue<CountDownLatch> last = new FairQueue<>();
     private final int permits;
 
     public FairPermits(int permits) {
@@ -17,7 +18,15 @@ public final class FairPermits {
 
     /** Waits for the requester's turn, and then does the work on this thread. An interrupt ends the wait. */
     public <T> T with(Requester requester, IoSupplier<T> work) throws IOException {
-        FairQueue<CountDownLatch>.Entry entry = join(requester);
+        return inTurn(join(queue, requester), work);
+    }
+
+    /** Like {@link #with}, but the turn comes only when no caller of that method waits. */
+    public <T> T afterOthers(Requester requester, IoSupplier<T> work) throws IOException {
+        return inTurn(join(last, requester), work);
+    }
+
+    private <T> T inTurn(FairQueue<CountDownLatch>.Entry entry, IoSupplier<T> work) throws IOException {
         try {
             entry.item().await();
             return work.get();
@@ -29,8 +38,8 @@ public final class FairPermits {
         }
     }
 
-    private synchronized FairQueue<CountDownLatch>.Entry join(Requester requester) {
-        FairQueue<CountDownLatch>.Entry entry = queue.add(requester, new CountDownLatch(1));
+    private synchronized FairQueue<CountDownLatch>.Entry join(FairQueue<CountDownLatch> line, Requester requester) {
+        FairQueue<CountDownLatch>.Entry entry = line.add(requester, new CountDownLatch(1));
         admitNext();
         return entry;
     }
@@ -41,8 +50,8 @@ public final class FairPermits {
     }
 
     private void admitNext() {
-        if (queue.running() < permits) {
-            queue.next().ifPresent(next -> next.item().countDown());
+        if (queue.running() + last.running() < permits) {
+            queue.next().or(last::next).ifPresent(next -> next.item().countDown());
         }
     }
 }

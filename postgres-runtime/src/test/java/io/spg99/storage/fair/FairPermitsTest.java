@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.thread.IoSupplier;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,15 +19,36 @@ class FairPermitsTest {
 
     /** Returns when the thread waits, for its turn or for the end of its work. */
     private Thread start(String tenant, CompletableFuture<Boolean> end) {
+        return start(() -> permits.with(Requester.of(tenant), () -> order.add(tenant) && end.join()));
+    }
+
+    private Thread start(IoSupplier<Boolean> call) {
         Thread thread = Thread.ofPlatform().daemon().start(() -> {
             try {
-                permits.with(Requester.of(tenant), () -> order.add(tenant) && end.join());
+                call.get();
             } catch (IOException e) {
                 order.add("interrupted");
             }
         });
         await().until(() -> thread.getState() == Thread.State.WAITING);
         return thread;
+    }
+
+    @Test
+    void workThatComesAfterOthersLetsLaterWorkPass_andCountsAgainstThePermits() throws Exception {
+        CompletableFuture<Boolean> first = new CompletableFuture<>();
+        CompletableFuture<Boolean> rest = new CompletableFuture<>();
+        start(() -> permits.afterOthers(Requester.of("a"), () -> order.add("running") && rest.join()));
+        start("busy", first);
+        Thread last = start(() -> permits.afterOthers(Requester.of("b"), () -> order.add("last")));
+        start("later", rest);
+
+        first.complete(true);
+
+        await().untilAsserted(() -> assertEquals(List.of("running", "busy", "later"), order));
+        rest.complete(true);
+        assertTrue(last.join(HANG));
+        assertEquals("last", order.getLast());
     }
 
     @Test

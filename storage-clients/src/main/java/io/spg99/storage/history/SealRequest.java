@@ -23,6 +23,7 @@ import java.util.Optional;
  * @param shared for a branch with passwords; empty if its parent can share no roles, and from an earlier release
  * @param libraries the database's {@code preload_libraries}, if the seal runs the tenant's code
  * @param trial present if the seal only tries a move to another build, and no client waits for it
+ * @param scheduled the seal makes a scheduled restore point, so all other seals come first
  */
 public record SealRequest(
         TimelineId timeline,
@@ -37,7 +38,8 @@ public record SealRequest(
         List<RoleLogin> passwords,
         Optional<SharedLogins> shared,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Trial> trial) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Trial> trial,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean scheduled) {
 
     /** With the longest verifiers and scripts, this many fit into a message between nodes. */
     public static final int MOST_PASSWORDS = 200;
@@ -48,6 +50,26 @@ public record SealRequest(
         shared = Objects.requireNonNullElse(shared, Optional.empty());
         libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
         trial = Objects.requireNonNullElse(trial, Optional.empty());
+    }
+
+    /** Somebody has asked for the seal. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner,
+            Optional<String> build,
+            Optional<Prepare> prepare,
+            List<RoleLogin> passwords,
+            Optional<SharedLogins> shared,
+            List<String> libraries,
+            Optional<Trial> trial) {
+        this(
+                timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared, libraries,
+                trial, false);
     }
 
     /** The seal is no trial. */
@@ -159,7 +181,7 @@ public record SealRequest(
     public SealRequest withPasswords(List<RoleLogin> kept) {
         return new SealRequest(
                 timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept, shared, libraries,
-                trial);
+                trial, scheduled);
     }
 
     /** Any other seal runs none of the tenant's code, so a missing library never keeps it from restoring a database. */
@@ -168,7 +190,7 @@ public record SealRequest(
                 ? this
                 : new SealRequest(
                         timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared,
-                        names, trial);
+                        names, trial, scheduled);
     }
 
     public SealRequest asTrial(Trial kind) {
@@ -185,7 +207,14 @@ public record SealRequest(
                 passwords,
                 shared,
                 libraries,
-                Optional.of(kind));
+                Optional.of(kind),
+                scheduled);
+    }
+
+    public SealRequest asScheduled() {
+        return new SealRequest(
+                timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared, libraries,
+                trial, true);
     }
 
     /** Returns false if the seal must neither rebuild an index nor analyze a table. */
@@ -207,7 +236,8 @@ public record SealRequest(
                 passwords,
                 Optional.of(logins),
                 libraries,
-                trial);
+                trial,
+                scheduled);
     }
 
     /**
@@ -270,6 +300,6 @@ public record SealRequest(
     public SealRequest withCut(Cut other) {
         return new SealRequest(
                 timeline, image, source, other, notBefore, contents, owner, build, prepare, passwords, shared,
-                libraries, trial);
+                libraries, trial, scheduled);
     }
 }

@@ -75,6 +75,8 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private final FairPool sealers = threads("seal", SEALERS + SEALERS_FOR_OTHERS, SEALERS);
     private final FairPool trials = threads("trial", SEALERS + SEALERS_FOR_OTHERS, SEALERS);
 
+    private final FairPool scheduled = threads("point", SharedReplays.MOST_SCHEDULED);
+
     /** A script can take minutes, so one tenant gets only half of these. */
     private final FairPool preparers = threads("prepare", PREPARERS, PREPARERS / 2);
 
@@ -180,6 +182,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         if (SharedReplays.runsTenantCode(request)) {
             return preparers;
         }
+        if (request.scheduled()) {
+            return scheduled;
+        }
         return SharedReplays.isTrialOrRehearsal(request) ? trials : sealers;
     }
 
@@ -276,7 +281,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private Behavior<HistoryCommand> onPostStop() {
         sweeps.cancel();
-        List.of(archivers, sealers, trials, preparers, readers, collectors, inspectors, scrubber)
+        List.of(archivers, sealers, trials, scheduled, preparers, readers, collectors, inspectors, scrubber)
                 .forEach(FairPool::shutDown);
         sweeper.shutdownNow();
         return this;

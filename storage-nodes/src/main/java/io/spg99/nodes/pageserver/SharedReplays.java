@@ -38,6 +38,9 @@ final class SharedReplays {
     private static final int SERVERS_OF_A_KIND =
             Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
 
+    /** Scheduled restore points leave half of the servers to the branches that arrive while they replay. */
+    static final int MOST_SCHEDULED = SERVERS_OF_A_KIND / 2;
+
     /** Those of branches, of moves and of trials. */
     static final int MOST_SERVERS = 3 * SERVERS_OF_A_KIND;
 
@@ -93,6 +96,10 @@ final class SharedReplays {
         if (runsTenantCode(request)) {
             // The threads of HistoryService limit these, so that a tenant's slow script delays no other seal.
             return (start, wal) -> replay.run(start, wal, ownName).origin();
+        }
+        if (request.scheduled()) {
+            return (start, wal) -> servers.afterOthers(requesterOf(request), () -> replay.run(start, wal, ownName))
+                    .origin();
         }
         return isPlainBranch(request)
                 ? (start, wal) -> new Attempt(moment(key(request, start, wal)), replay, request, start, wal).run()

@@ -75,6 +75,10 @@ class HistoryServiceTest {
     }
 
     private static SealRequest to18(Contents contents) {
+        return request(contents, Optional.of("18-icu"));
+    }
+
+    private static SealRequest request(Contents contents, Optional<String> build) {
         TimelineBase source = new TimelineBase(newId(), 1, 1 << 24, new Lsn(0x1000000), new byte[] {1});
         return new SealRequest(
                 newId(),
@@ -84,7 +88,20 @@ class HistoryServiceTest {
                 Lsn.ZERO,
                 contents,
                 new TimelineOwner("id", "tenant", "app"),
-                Optional.of("18-icu"));
+                build);
+    }
+
+    @Test
+    void aBranchDoesNotWaitForScheduledRestorePoints() {
+        SealRequest branch = request(Contents.BRANCH, Optional.empty());
+        ActorRef<HistoryCommand> service = KIT.spawn(HistoryService.create(new Work(branch)));
+
+        for (int database = 0; database < 50; database++) {
+            SealRequest point = request(Contents.UNCHANGED, Optional.empty()).asScheduled();
+            service.tell(new HistoryCommand.Seal(point, KIT.system().ignoreRef()));
+        }
+
+        Awaitility.await("the seal of the branch").untilAsserted(() -> assertEquals(REACHED, ask(service, branch)));
     }
 
     @Test

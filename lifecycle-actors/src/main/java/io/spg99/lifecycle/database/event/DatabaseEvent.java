@@ -6,6 +6,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.DuePoint;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
@@ -33,6 +34,7 @@ import java.util.Optional;
  * RestoreStarted TimelineReplaced TimelineCreated             a restore; a recovery has no RestoreStarted
  *     RestoreFailed, FormerTimelineDeleted
  * RestorePointSet+ RestorePointRemoved FormerTimelineDeleted  a restore point
+ * ScheduleAdvanced                                            a scheduled restore point stands for further periods
  * DatabaseRenamed                                             only while no writer serves or starts
  * TimelineMeasured                                            positions and sizes, for people
  * DatabaseHidden DatabaseUndeleted                            a deletion that keeps the data, and its undoing
@@ -275,6 +277,10 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
      * this event too, to have its timeline deleted.
      */
     record RestorePointRemoved(String timelineId, Instant at) implements DatabaseEvent {}
+
+    /** @param due empty if the database sleeps in the state of its newest scheduled restore point */
+    record ScheduleAdvanced(
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DuePoint> due, Instant at) implements DatabaseEvent {}
 
     /** Users see the database as deleted. It starts no writer, and keeps its data until {@code purgeAt}. */
     record DatabaseHidden(Instant purgeAt, Instant at) implements DatabaseEvent {}

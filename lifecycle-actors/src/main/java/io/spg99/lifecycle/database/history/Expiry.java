@@ -12,6 +12,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.database.timeline.PointPlan;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
@@ -66,6 +67,10 @@ public final class Expiry {
         this.disposal = disposal;
     }
 
+    CatalogProjection projection() {
+        return projection;
+    }
+
     /** Begins the deletion or the purge of the database if it is due. Returns the step if that has events to persist. */
     Optional<Step.Go> deleteIfExpired(Existing database) {
         if (deletionDueAt(plan(database))
@@ -94,27 +99,30 @@ public final class Expiry {
      * Starts what is due, and sets the timer for the rest. A seal in progress keeps the moment that it needs.
      *
      * @param check the timeline of a running check. It needs none of those that were abandoned before it
+     * @param held a scheduled restore point may need the history
      */
-    void proceed(Existing database, Optional<TimelineId> check) {
+    void proceed(Existing database, Optional<TimelineId> check, boolean held) {
         HistoryPlan plan = plan(database);
         Instant now = actor.now();
         boolean may = database.lifecycle() != Lifecycle.CREATING
                 && database.timelines().unsealedPoint().isEmpty()
                 && !TimelineFacts.isBeingReplaced(database, actor.services());
         Optional<Instant> former = plan.formerDueAt(stamp -> STAMPS.settle(stamp, now))
-                .filter(due -> may && !deletingFormer)
+                .filter(due ->
+                        may && !deletingFormer && (!held || plan.abandoned().isPresent()))
                 .filter(due -> check.isEmpty() || !plan.abandoned().equals(check))
                 .map(due -> afterPause(due, formerPause));
         Optional<Instant> trim = plan.trimDueAt(now)
-                .filter(due -> may && !trimming && check.isEmpty())
+                .filter(due -> may && !held && !trimming && check.isEmpty())
                 .map(due -> afterPause(due, trimPause));
         if (former.filter(due -> !due.isAfter(now)).isPresent()) {
             deleteFormer(plan, database.spec().timeline().group());
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
             trim(plan, now);
         }
-        Stream.of(deletionDueAt(plan), plan.firstPointExpiry(), former, trim)
-                .flatMap(Optional::stream)
+        Stream<Instant> expiries = Stream.of(deletionDueAt(plan), plan.firstPointExpiry(), former, trim)
+                .flatMap(Optional::stream);
+        Stream.concat(expiries, new PointPlan(database).times())
                 .filter(due -> due.isAfter(now))
                 .min(Comparator.naturalOrder())
                 .ifPresent(due -> actor.timers()

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.writer.Stopping;
@@ -26,6 +27,7 @@ public final class HistoryEventHandler {
     private final TrialChecks trials;
     private final Expiry expiry;
     private final RestorePoints points;
+    private final ScheduledPoints schedule;
 
     /** @deprecated use the other constructor, which shares the checks with the part that starts them */
     @Deprecated
@@ -48,11 +50,19 @@ public final class HistoryEventHandler {
         this.trials = trials;
         this.expiry = expiry;
         this.points = new RestorePoints(actor, restoration.operations());
+        this.schedule =
+                new ScheduledPoints(actor, restoration.storage(), expiry.projection(), restoration.operations());
     }
 
     /** Lets the parts look at the state after the current message. */
     public void proceedLater() {
         actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
+    }
+
+    public void onProjected(Outcome<?> outcome) {
+        if (outcome instanceof Outcome.Ok && schedule.onCatalogWritten()) {
+            proceedLater();
+        }
     }
 
     RestorePoints points() {
@@ -78,6 +88,8 @@ public final class HistoryEventHandler {
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
             case HistoryEvent.CheckSealEnded ended -> Step.act(() -> trials.onSealEnded(ended));
             case HistoryEvent.PointSealEnded ended -> points.onSealEnded(database, ended);
+            case HistoryEvent.ScheduleCompared compared -> Step.act(() -> schedule.onCompared(database, compared));
+            case HistoryEvent.ScheduledSealEnded ended -> Step.act(() -> schedule.onSealEnded(ended));
             case HistoryEvent.MoveProbed probed -> restoration.onMoveProbed(database, probed);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
             case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
@@ -94,11 +106,11 @@ public final class HistoryEventHandler {
         if (deletion.isPresent()) {
             return deletion.get();
         }
-        expiry.proceed(database, trials.runningTimeline());
+        expiry.proceed(database, trials.runningTimeline(), schedule.holdsHistory(database));
         // This comes second, so that it finds every point for which the expiry has set no timer.
-        Optional<Step.Go> expiredPoint = points.proceed(database);
-        if (expiredPoint.isPresent()) {
-            return expiredPoint.get();
+        Optional<Step.Go> ofPoints = points.proceed(database).or(() -> schedule.proceed(database));
+        if (ofPoints.isPresent()) {
+            return ofPoints.get();
         }
         Step.Go restore = restoration.proceed(database);
         if (!restore.events().isEmpty() || !hasQuorum(database)) {

@@ -12,11 +12,11 @@ import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.status.OperationTracker;
+import io.spg99.lifecycle.database.timeline.PointPlan;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.HashMap;
@@ -43,6 +43,9 @@ final class RestorePoints {
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
 
     private static final Duration COST_LIMIT = Duration.ofSeconds(4);
+
+    private static final String FULL =
+            "the database has " + RestorePoint.MOST + " restore points, which is the limit: delete one";
 
     private final DatabaseContext actor;
     private final OperationTracker operations;
@@ -71,15 +74,28 @@ final class RestorePoints {
             case PointRequest.Create create ->
                 create(database, create, id.orElseGet(() -> SealPlans.id(UUID.randomUUID())), replyTo);
             case PointRequest.Show show -> show(database, show.name(), replyTo);
+            case PointRequest.NotKeptBy other ->
+                Step.act(() -> answer(
+                        database,
+                        new PointPlan(database)
+                                .notKeptBy(other.schedule(), actor.now())
+                                .reversed(),
+                        replyTo));
             case PointRequest.SetExpiry set ->
-                withPoint(database, set.name(), replyTo, point -> change(point.expiring(set.expiresAt()), replyTo));
+                withPoint(
+                        database,
+                        set.name(),
+                        replyTo,
+                        point -> point.followsSchedule() && database.timelines().hasMostPoints()
+                                ? reply(replyTo, new HistoryReply.Conflict(FULL))
+                                : change(point.expiring(set.expiresAt()), replyTo));
             case PointRequest.Delete delete ->
                 withPoint(
                         database,
                         delete.name(),
                         replyTo,
                         point -> id.map(point.timeline()::equals).orElse(true)
-                                ? delete(point, replyTo)
+                                ? delete(database, point, replyTo)
                                 : reply(replyTo, new HistoryReply.NoSuchPoint()));
         };
     }
@@ -110,8 +126,9 @@ final class RestorePoints {
                 new RestorePointSet(changed, actor.now()));
     }
 
-    private Step.Go delete(RestorePoint point, ActorRef<HistoryReply> replyTo) {
-        return remove(point, "was deleted").andThen(state -> actor.answer(replyTo, views(List.of(point), Map.of())));
+    private Step.Go delete(Existing database, RestorePoint point, ActorRef<HistoryReply> replyTo) {
+        return remove(point, "was deleted")
+                .andThen(state -> actor.answer(replyTo, views(database, List.of(point), Map.of())));
     }
 
     Step.Go cancel(RestorePoint point) {
@@ -151,9 +168,8 @@ final class RestorePoints {
             return Optional.of("the database already has a restore point named \"" + create.name()
                     + "\": choose another name, or delete that point first");
         }
-        if (database.timelines().points().size() >= RestorePoint.MOST) {
-            return Optional.of(
-                    "the database has " + RestorePoint.MOST + " restore points, which is the limit: delete one");
+        if (database.timelines().hasMostPoints()) {
+            return Optional.of(FULL);
         }
         return Optional.empty();
     }
@@ -261,7 +277,7 @@ final class RestorePoints {
                 .map(RestorePoint::timeline)
                 .toList();
         if (ready.isEmpty()) {
-            actor.answer(replyTo, views(points, Map.of()));
+            actor.answer(replyTo, views(database, points, Map.of()));
             return;
         }
         CompletionStage<Void> unused = Outcome.attempt(() ->
@@ -269,12 +285,14 @@ final class RestorePoints {
                 .exceptionally(failure -> Map.of())
                 .toCompletableFuture()
                 .completeOnTimeout(Map.of(), COST_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                .thenAccept(bytes -> actor.answer(replyTo, views(points, bytes)));
+                .thenAccept(bytes -> actor.answer(replyTo, views(database, points, bytes)));
     }
 
-    private static HistoryReply views(List<RestorePoint> points, Map<TimelineId, Long> bytes) {
+    /** Any thread may call this. */
+    private HistoryReply views(Existing database, List<RestorePoint> points, Map<TimelineId, Long> bytes) {
+        PointPlan plan = new PointPlan(database);
         return new HistoryReply.Points(points.stream()
-                .map(point -> RestorePointView.of(point, Optional.ofNullable(bytes.get(point.timeline()))))
+                .map(point -> plan.view(point, Optional.ofNullable(bytes.get(point.timeline())), actor.now()))
                 .toList());
     }
 

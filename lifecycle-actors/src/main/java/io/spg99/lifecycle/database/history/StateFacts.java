@@ -10,7 +10,6 @@ import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Protection;
-import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.postgres.PostgresMajor;
@@ -71,7 +70,7 @@ final class StateFacts {
         if (database.base().isPresent() && !hasAssumedVersion(database, asked)) {
             facts.add(Fact.Plain.OTHER_VERSION);
         }
-        if (database.timelines().points().size() >= RestorePoint.MOST) {
+        if (database.timelines().hasMostPoints()) {
             facts.add(Fact.Plain.FULL_POINTS);
         }
         SafekeeperGroup group = spec.timeline().group();

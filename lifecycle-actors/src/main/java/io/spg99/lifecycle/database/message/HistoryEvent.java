@@ -35,6 +35,11 @@ public sealed interface HistoryEvent {
 
     record PointSealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
 
+    /** The outcome is true if the newest scheduled restore point has all commits that the next one would have. */
+    record ScheduleCompared(Outcome<Boolean> outcome) implements HistoryEvent {}
+
+    record ScheduledSealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
+
     record Collected(
             TimelineId timeline, Instant keptFrom, Duration retention, Lsn snapshotEnd, Outcome<Retained> outcome)
             implements HistoryEvent {}

@@ -52,7 +52,9 @@ public enum Timer {
     POINT_PAUSE,
     /** The callers that wait for restore points are answered, although the seals go on. */
     POINT_ANSWER,
-    /** Old history, a restore point, or the whole database, has expired. */
+    /** The failed attempt to make a scheduled restore point is due again. */
+    SCHEDULE_PAUSE,
+    /** Old history, a restore point, or the whole database, has expired; or a scheduled restore point is due. */
     EXPIRY,
     /** A scheduled job is due, or the writer has not answered the request to run it. */
     JOBS,

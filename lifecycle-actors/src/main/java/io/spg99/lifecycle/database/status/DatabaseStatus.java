@@ -17,6 +17,7 @@ import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.slot.SlotViews;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.database.timeline.PointPlan;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
@@ -222,7 +223,8 @@ public final class DatabaseStatus {
                         .or(() -> database.begin().map(actor.services().timelines()::buildOf)),
                 database.spec().preparation().map(PreparedView::of),
                 database.deletedAt(),
-                database.hiddenBy().filter(last -> !purging).map(Deletion::purgeAt));
+                database.hiddenBy().filter(last -> !purging).map(Deletion::purgeAt),
+                new PointPlan(database).dueAt().filter(due -> !purging));
     }
 
     /** Returns the number of the last persisted event, by which the catalog orders views. */

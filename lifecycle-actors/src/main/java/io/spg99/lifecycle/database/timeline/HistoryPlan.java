@@ -150,10 +150,11 @@ public record HistoryPlan(Existing database, Measures known) {
                 .min(Comparator.naturalOrder());
     }
 
-    /** Returns the first time at which something expires, or a restore point is to be sealed. */
+    /** Returns the first time at which something expires, or a restore point is to be made. */
     public Optional<Instant> nextExpiry() {
         Optional<Instant> seal = database.timelines().unsealedPoint().map(RestorePoint::createdAt);
-        return Stream.of(deletionDueAt(), formerDueAt(), trimDueAt(), firstPointExpiry(), seal)
+        Optional<Instant> scheduled = new PointPlan(database).times().min(Comparator.naturalOrder());
+        return Stream.of(deletionDueAt(), formerDueAt(), trimDueAt(), firstPointExpiry(), seal, scheduled)
                 .flatMap(Optional::stream)
                 .min(Comparator.naturalOrder());
     }

@@ -1,0 +1,113 @@
+package io.spg99.lifecycle.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.lifecycle.catalog.Format;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.http.TestApi.Answer;
+import io.spg99.testing.rules.Slow;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Who gets a schedule of restore points, and who may change it. The operator has set a default. */
+@Slow
+class PointScheduleSettingTest {
+
+    private static final String DEFAULT = "daily=7,weekly=4";
+    private static final String DBS = "/v2/tenants/acme/dbs";
+    private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
+    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final TestApi API = TestApi.serve(
+            SERVICES,
+            ROOT,
+            ApiSettings.from(
+                    ConfigFactory.parseString("spg99.lifecycle.default-point-schedule = \"" + DEFAULT + "\"")
+                            .withFallback(ConfigFactory.defaultReference()),
+                    "127.0.0.1",
+                    0));
+
+    /** The first use of a schedule changes the catalog for good, so this comes before all tests. */
+    @BeforeAll
+    static void anOlderMemberPreventsEverySchedule_alsoTheDefault() {
+        FakeNodes nodes = (FakeNodes) SERVICES.nodes();
+        send(201, API, "POST", "/v2/tenants", "{'name':'acme'}");
+        nodes.withoutFormat7 = List.of("db2:7355");
+
+        assertTrue(send(409, API, "POST", DBS, "{'name':'early'}").body().contains("point_schedule"));
+        send(201, API, "POST", DBS, "{'name':'early','point_schedule':'none'}");
+        send(409, API, "PATCH", DBS + "/early", "{'point_schedule':'daily=1'}");
+        assertEquals(
+                "0", API.get(DBS + "/early/restore-points?not_kept_by=none").text("total"));
+        assertFalse(hasFormat());
+
+        nodes.withoutFormat7 = List.of();
+        send(201, API, "POST", DBS, "{'name':'app'}");
+        assertTrue(hasFormat());
+    }
+
+    @AfterAll
+    static void stop() {
+        API.close();
+        SERVICES.catalog().close();
+    }
+
+    private static boolean hasFormat() {
+        return SERVICES.catalog().requires(Format.V17).toCompletableFuture().join();
+    }
+
+    /** The body has apostrophes for quotation marks. */
+    private static Answer send(int status, TestApi api, String method, String path, String body) {
+        Answer answer = api.send(method, path, body.replace('\'', '"'));
+        assertEquals(status, answer.status(), answer.body());
+        return answer;
+    }
+
+    private static String scheduleOfNew(String fields) {
+        return send(201, API, "POST", DBS, "{" + fields + "}").text("point_schedule");
+    }
+
+    @Test
+    void aNewDatabaseGetsTheDefault_andABranchOnlyIfItAsks() {
+        assertEquals(DEFAULT, scheduleOfNew("'name':'plain'"));
+        assertEquals("none", scheduleOfNew("'name':'preview','from':{'database':'app'}"));
+        assertEquals(DEFAULT, scheduleOfNew("'name':'customer','from':{'database':'app'},'point_schedule':'default'"));
+    }
+
+    @Test
+    void aShorterScheduleNeedsTheRightToDelete_andNullChangesNothing() {
+        TestApi scaler = API.with(
+                send(201, API, "POST", "/v2/keys", "{'name':'scaler','scope':'account','permissions':['can_scale']}")
+                        .text("secret"));
+        scheduleOfNew("'name':'guarded'");
+        String path = DBS + "/guarded";
+
+        send(200, scaler, "PATCH", path, "{'point_schedule':'daily=7,weekly=4,monthly=12'}");
+        assertTrue(send(403, scaler, "PATCH", path, "{'point_schedule':'daily=6,weekly=9,monthly=12'}")
+                .body()
+                .contains("can_delete"));
+        send(403, scaler, "PATCH", path, "{'point_schedule':'default'}");
+        assertEquals(
+                "daily=7,weekly=4,monthly=12",
+                send(200, API, "PATCH", path, "{'point_schedule':null}").text("point_schedule"));
+        assertEquals(
+                "none",
+                send(200, API, "PATCH", path, "{'point_schedule':'none'}").text("point_schedule"));
+    }
+
+    @Test
+    void anUnreadableScheduleIsRefusedWithAnExample() {
+        for (Answer answer : List.of(
+                send(400, API, "PATCH", DBS + "/app", "{'point_schedule':'12m'}"),
+                send(400, API, "PATCH", DBS + "/app", "{'point_schedule':''}"),
+                send(400, API, "GET", DBS + "/app/restore-points?not_kept_by=12m", ""))) {
+            assertTrue(answer.text("message").contains("daily=7,weekly=4,monthly=12"), answer.body());
+        }
+    }
+}

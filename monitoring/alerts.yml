@@ -80,6 +80,16 @@ groups:
           summary: The copy of the bucket is too old
           description: The passes of 'spg99 backup copy' have stopped or fail, or a database is not being archived.
           runbook_url: operations/alerts.md#spg99backupcopyold
+      - alert: Spg99BucketKeyAtRisk
+        expr: max by (job) (spg99_health_problems{kind="bucket_key"}) > 0
+        # A rotation causes the problem for as long as its steps take.
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A bucket key is not saved, or a node lacks it
+          description: The loss of a key that is not saved would lose all databases.
+          runbook_url: operations/alerts.md#spg99bucketkeyatrisk
       - alert: Spg99ClusterFull
         expr: max by (job) (spg99_health_problems{kind="cluster_full"}) > 0
         labels:

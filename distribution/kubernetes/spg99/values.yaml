@@ -21,6 +21,9 @@ objectStorage:
   encryption: ""
   # The key for sse-kms. Empty: the server's default key.
   kmsKeyId: ""
+  # A Secret whose bucket.keys is the file of 'spg99 bucket-key create'. SPG99 then encrypts all objects itself.
+  # Choose before the first start. Only control pods, compute pods, Pageservers and the Job of a recovery get it.
+  keySecret: ""
   # A Secret with SPG99_S3_ACCESS_KEY and SPG99_S3_SECRET_KEY. Only compute pods, Pageservers and the Job get it.
   # Empty: they look where the AWS tools look. A metadata or pod identity service needs networkPolicy.computeEgress.
   existingSecret: ""

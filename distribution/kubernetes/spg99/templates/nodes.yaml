@@ -10,6 +10,8 @@
 {{- $needsZone := and $.Values.zones.required (has .role (list "control" "safekeeper")) }}
 {{- $certificate := and (has .role (list "control" "gateway")) $.Values.tls.existingSecret }}
 {{- $signIn := and (eq .role "control") $.Values.signIn.existingSecret }}
+{{- /* A control pod needs them for 'spg99 backup keys'. */}}
+{{- $bucketKeys := and (has .role (list "control" "compute" "pageserver")) $.Values.objectStorage.keySecret }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -85,6 +87,9 @@ spec:
             - {name: SPG99_TLS_CERTIFICATE, value: /etc/spg99-tls/tls.crt}
             - {name: SPG99_TLS_KEY, value: /etc/spg99-tls/tls.key}
             {{- end }}
+            {{- if $bucketKeys }}
+            - {name: SPG99_BUCKET_KEY_FILE, value: /etc/spg99-keys/bucket.keys}
+            {{- end }}
             {{- include "spg99.env" $ | indent 12 }}
           ports:
             - {name: cluster, containerPort: 17355}
@@ -118,6 +123,9 @@ spec:
             {{- if $signIn }}
             - {name: sign-in, mountPath: /etc/spg99-sign-in}
             {{- end }}
+            {{- if $bucketKeys }}
+            - {name: bucket-keys, mountPath: /etc/spg99-keys}
+            {{- end }}
       volumes:
         {{- include "spg99.volumes" $ | nindent 8 }}
         {{- if $.Values.join.automatic }}
@@ -143,6 +151,9 @@ spec:
         {{- end }}
         {{- with $signIn }}
         - {name: sign-in, secret: {secretName: {{ quote . }}}}
+        {{- end }}
+        {{- with $bucketKeys }}
+        - {name: bucket-keys, secret: {secretName: {{ quote . }}}}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1

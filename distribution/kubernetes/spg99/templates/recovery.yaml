@@ -2,6 +2,8 @@
 {{- $recovers := eq .Values.recovery.mode "recover" }}
 {{- $pod := dict "root" . "role" .Values.control "usesBucket" true }}
 {{- $signIn := .Values.signIn.existingSecret }}
+{{- /* A check uses only the saved keys. A recovery also makes sure that the nodes will have them. */}}
+{{- $bucketKeys := and $recovers .Values.objectStorage.keySecret }}
 {{- if $recovers }}
 # The StatefulSet finds this claim by its name. Helm keeps it when the recovery is over.
 apiVersion: v1
@@ -58,6 +60,9 @@ spec:
             - {name: SPG99_ROLES, value: control}
             - {name: SPG99_NODE_NAME, value: spg99-control-0}
             - {name: SPG99_ADDRESS, value: spg99-control-0.spg99}
+            {{- if $bucketKeys }}
+            - {name: SPG99_BUCKET_KEY_FILE, value: /etc/spg99-keys/bucket.keys}
+            {{- end }}
             {{- include "spg99.env" . | indent 12 }}
           volumeMounts:
             {{- include "spg99.mounts" . | nindent 12 }}
@@ -65,11 +70,17 @@ spec:
             {{- if $signIn }}
             - {name: sign-in, mountPath: /etc/spg99-sign-in}
             {{- end }}
+            {{- if $bucketKeys }}
+            - {name: bucket-keys, mountPath: /etc/spg99-keys}
+            {{- end }}
       volumes:
         {{- include "spg99.volumes" . | nindent 8 }}
         - {name: keys, secret: {secretName: {{ quote .Values.recovery.existingSecret }}}}
         {{- with $signIn }}
         - {name: sign-in, secret: {secretName: {{ quote . }}}}
+        {{- end }}
+        {{- with $bucketKeys }}
+        - {name: bucket-keys, secret: {secretName: {{ quote . }}}}
         {{- end }}
         {{- if $recovers }}
         - {name: data, persistentVolumeClaim: {claimName: data-spg99-control-0}}

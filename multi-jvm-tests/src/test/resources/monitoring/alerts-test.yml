@@ -131,6 +131,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="bucket_key"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 24m}
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="Spg99BucketKeyAtRisk", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_health_problems{job="spg99", instance="db1", kind="cluster_full"}'
         values: _x10 1+0x39 stale
       - series: 'spg99_health_problems{job="spg99", instance="db2", kind="cluster_full"}'

@@ -3,6 +3,7 @@ package io.spg99.bench;
 import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.EncryptedBucket;
 import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.PostgresProcesses;
 import java.nio.file.Path;
@@ -73,6 +74,9 @@ final class ColdStartBench extends Benchmark {
     @Option(names = "--unconfined", description = "Also measure a second platform whose servers are not confined.")
     private boolean unconfined;
 
+    @Option(names = "--encrypted", description = "Also measure a second platform whose objects are encrypted.")
+    private boolean encrypted;
+
     @Option(names = "--shared-roles", description = "Also measure a database with this many shared roles.")
     private int sharedRoles;
 
@@ -83,16 +87,21 @@ final class ColdStartBench extends Benchmark {
                 LocalPostgres local = LocalPostgres.create(directory.resolve("local"));
                 DevProcess other = unconfined
                         ? DevProcess.start(directory.resolve("off"), "-Dspg99.confinement.enabled=false")
+                        : null;
+                DevProcess withKeys = encrypted
+                        ? DevProcess.start(directory.resolve("encrypted"), EncryptedBucket.environment(directory))
                         : null) {
-            measure(dev, Optional.ofNullable(other), local);
+            measure(dev, Optional.ofNullable(other), Optional.ofNullable(withKeys), local);
         }
     }
 
-    private void measure(DevProcess dev, Optional<DevProcess> other, LocalPostgres local) throws Exception {
+    private void measure(DevProcess dev, Optional<DevProcess> other, Optional<DevProcess> withKeys, LocalPostgres local)
+            throws Exception {
         List<Sleeper> databases = new ArrayList<>();
         for (int size : sizes) {
             databases.add(new Sleeper(dev, "stopped database", size, false));
             other.ifPresent(platform -> databases.add(new Sleeper(platform, "not confined", size, false)));
+            withKeys.ifPresent(platform -> databases.add(new Sleeper(platform, "encrypted", size, false)));
         }
         if (sharedRoles > 0) {
             createSharedRoles(dev);
@@ -233,6 +242,12 @@ final class ColdStartBench extends Benchmark {
                     "confined to not confined: %.2f%n",
                     databases.getFirst().wakes.medianMillis()
                             / databases.get(1).wakes.medianMillis());
+        }
+        if (encrypted) {
+            System.out.printf(
+                    "encrypted to plain: %.2f%n",
+                    databases.get(unconfined ? 2 : 1).wakes.medianMillis()
+                            / databases.getFirst().wakes.medianMillis());
         }
         if (sharedRoles > 0) {
             System.out.printf(

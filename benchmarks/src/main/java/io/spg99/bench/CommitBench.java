@@ -4,6 +4,7 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.EncryptedBucket;
 import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
@@ -37,6 +38,8 @@ final class CommitBench extends Benchmark {
 
     private static final String SAME_DURABILITY = "stock, 3 standbys, ANY 2";
     private static final String SAME_WITH_TLS = "the same, TCP with TLS";
+    private static final String PLAIN = "spg99, plain";
+    private static final String ENCRYPTED = "spg99, encrypted";
 
     /** Its shared_buffers and max_connections are, or exceed, what stock PostgreSQL begins with. */
     private static final String PROFILE = "L2";
@@ -75,8 +78,48 @@ final class CommitBench extends Benchmark {
                     + " in which the JVM compiles (default: ${DEFAULT-VALUE}).")
     private int warmUp = 30;
 
+    @Option(names = "--encrypted", description = "Compare with a platform whose objects are encrypted, instead.")
+    private boolean encrypted;
+
     @Override
     void measure(Path directory) throws Exception {
+        if (encrypted) {
+            compareWithEncrypted(directory);
+        } else {
+            compareWithStock(directory);
+        }
+    }
+
+    // The open connections keep the databases from falling asleep.
+    @SuppressWarnings("try")
+    private void compareWithEncrypted(Path directory) throws Exception {
+        System.out.println("starting two platforms in " + directory);
+        try (DevProcess plain = DevProcess.start(directory.resolve("dev"));
+                Connection plainAwake = awake(plain);
+                DevProcess withKeys =
+                        DevProcess.start(directory.resolve("encrypted"), EncryptedBucket.environment(directory));
+                Connection withKeysAwake = awake(withKeys)) {
+            List<PgBench> peers =
+                    List.of(new PgBench(PLAIN, gateway(plain)), new PgBench(ENCRYPTED, gateway(withKeys)));
+            for (PgBench peer : peers) {
+                System.out.println("filling: " + peer.name());
+                peer.fill(scale);
+                if (warmUp > 0) {
+                    peer.run(WARM_UP_CLIENTS, Duration.ofSeconds(warmUp), options(WARM_UP_CLIENTS));
+                }
+            }
+            for (int count : clients) {
+                Map<String, List<PgBench.Result>> results = runRounds(peers, count);
+                double without = tps(results.getOrDefault(PLAIN, List.of()));
+                double with = tps(results.getOrDefault(ENCRYPTED, List.of()));
+                System.out.printf(
+                        "%n%d clients: plain %.0f tps, encrypted %.0f tps, plain to encrypted: %.2f%n%n",
+                        count, without, with, without / with);
+            }
+        }
+    }
+
+    private void compareWithStock(Path directory) throws Exception {
         System.out.println("starting the platform, PostgreSQL, and PostgreSQL with standbys in " + directory);
         List<LocalPostgres> servers = new ArrayList<>();
         // One open connection keeps the database from falling asleep while the others are filled.
@@ -121,9 +164,8 @@ final class CommitBench extends Benchmark {
         return List.of("--protocol=" + protocol, "--jobs=" + count);
     }
 
-    private void measure(List<PgBench> peers, int count) throws IOException {
+    private Map<String, List<PgBench.Result>> runRounds(List<PgBench> peers, int count) throws IOException {
         Map<String, List<PgBench.Result>> results = new LinkedHashMap<>();
-
         for (int round = 0; round <= rounds; round++) { // the first one warms up
             for (PgBench peer : peers) {
                 PgBench.Result result = peer.run(count, Duration.ofSeconds(seconds), options(count));
@@ -136,6 +178,11 @@ final class CommitBench extends Benchmark {
                 }
             }
         }
+        return results;
+    }
+
+    private void measure(List<PgBench> peers, int count) throws IOException {
+        Map<String, List<PgBench.Result>> results = runRounds(peers, count);
         double yardstick = tps(results.getOrDefault(SAME_DURABILITY, List.of()));
         double withTls = tps(results.getOrDefault(SAME_WITH_TLS, List.of()));
         System.out.printf("%n%d clients, medians of %d rounds of %d s%n", count, rounds, seconds);

@@ -2,6 +2,7 @@ package io.spg99.bench;
 
 import io.spg99.bench.RemoteWork.Result;
 import io.spg99.bench.RemoteWork.Row;
+import io.spg99.tests.process.EncryptedBucket;
 import io.spg99.tests.process.FarBucket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +29,8 @@ final class RemoteBench extends Benchmark {
 
     /** With {@code --tpcb}, the database is this many times as large as the compute's cache. */
     private static final int CACHES_PER_DATABASE = 4;
+
+    private static final String ENCRYPTED = "-encrypted";
 
     @Option(names = "--scale", description = "pgbench's scale; each unit is 15 MB (default: ${DEFAULT-VALUE}).")
     private int scale = 30;
@@ -81,7 +84,12 @@ final class RemoteBench extends Benchmark {
                             + " snapshot lag.")
     private @Nullable Double tpcbMinutes;
 
-    /** By {@link RemoteState#platform}. */
+    @Option(
+            names = "--encrypted",
+            description = "Also measure each row and state on a platform whose objects are encrypted.")
+    private boolean encrypted;
+
+    /** By {@link RemoteState#platform}, with {@link #ENCRYPTED} after it for the platforms of {@code --encrypted}. */
     private final Map<String, RemoteDatabase> databases = new LinkedHashMap<>();
 
     @Override
@@ -96,6 +104,7 @@ final class RemoteBench extends Benchmark {
         refuseIf(
                 states.contains(RemoteState.DIRECTORY),
                 "--states takes warm, empty and down. The directory is always measured.");
+        refuseIf(encrypted && tpcbMinutes != null, "--encrypted compares the rows, so leave out --tpcb.");
     }
 
     @Override
@@ -127,6 +136,7 @@ final class RemoteBench extends Benchmark {
         prepare(directory, bucket, all, List.of());
         RemoteWork work = new RemoteWork(bucket, Duration.ofMillis(delayMillis), Duration.ofSeconds(seconds));
         RemoteReport report = new RemoteReport();
+        RemoteReport withKeys = new RemoteReport();
         // In the order of the enum: a crash changes the data, so it comes last.
         for (Row row : EnumSet.copyOf(rows)) {
             int times = EnumSet.of(Row.TRIPS, Row.SELECT, Row.CRASH).contains(row) ? Math.ceilDiv(rounds, 3) : rounds;
@@ -137,10 +147,17 @@ final class RemoteBench extends Benchmark {
                     if (trace) {
                         result.requests().forEach(request -> System.out.println(request.describe(result.began())));
                     }
+                    if (encrypted) {
+                        System.out.print("encrypted: ");
+                        withKeys.add(row, state, work.measure(row, state, database(state.platform() + ENCRYPTED)));
+                    }
                 }
             }
         }
         report.print(overBucket);
+        if (encrypted) {
+            withKeys.printRatios("encrypted, slower than plain", report);
+        }
     }
 
     private void write(Path directory, FarBucket bucket, RemoteState state, Duration length) throws Exception {
@@ -158,7 +175,16 @@ final class RemoteBench extends Benchmark {
             throws Exception {
         for (RemoteState state : all) {
             databases.computeIfAbsent(
-                    state.platform(), name -> RemoteDatabase.start(directory, state, bucket, scale, settings));
+                    state.platform(), name -> RemoteDatabase.start(directory, name, state, bucket, scale, settings));
+        }
+        if (encrypted) {
+            List<String> keys = List.of("-Dspg99.object-storage.key-file="
+                    + EncryptedBucket.environment(directory).get(EncryptedBucket.VARIABLE));
+            for (RemoteState state : all) {
+                databases.computeIfAbsent(
+                        state.platform() + ENCRYPTED,
+                        name -> RemoteDatabase.start(directory, name, state, bucket, scale, keys));
+            }
         }
         System.out.println("filling " + databases.keySet());
         CommonSteps.forEach(databases.values(), databases.size(), this::fillAndWarmUp);
@@ -177,6 +203,10 @@ final class RemoteBench extends Benchmark {
     }
 
     private RemoteDatabase database(RemoteState state) {
-        return Objects.requireNonNull(databases.get(state.platform()));
+        return database(state.platform());
+    }
+
+    private RemoteDatabase database(String platform) {
+        return Objects.requireNonNull(databases.get(platform));
     }
 }

@@ -33,17 +33,18 @@ final class RemoteDatabase implements AutoCloseable {
         this.scale = scale;
     }
 
-    /** @param settings each as {@code -Dname=value} */
-    static RemoteDatabase start(Path directory, RemoteState state, FarBucket bucket, int scale, List<String> settings) {
+    /**
+     * @param name of the platform's directory and of its prefix in the bucket
+     * @param settings each as {@code -Dname=value}
+     */
+    static RemoteDatabase start(
+            Path directory, String name, RemoteState state, FarBucket bucket, int scale, List<String> settings) {
         Map<String, String> environment = new HashMap<>(
-                state == RemoteState.DIRECTORY
-                        ? Map.of("SPG99_OBJECT_STORAGE", "local")
-                        : bucket.environment(state.platform()));
+                state == RemoteState.DIRECTORY ? Map.of("SPG99_OBJECT_STORAGE", "local") : bucket.environment(name));
         environment.put("SPG99_COMPUTE_PAGE_SERVICE", String.valueOf(state != RemoteState.DOWN));
         String[] options = Stream.concat(Stream.of("--idle-timeout", "never"), settings.stream())
                 .toArray(String[]::new);
-        return new RemoteDatabase(
-                DevProcess.start(directory.resolve(state.platform()), environment, options), bucket, scale);
+        return new RemoteDatabase(DevProcess.start(directory.resolve(name), environment, options), bucket, scale);
     }
 
     DevProcess dev() {

@@ -60,6 +60,16 @@ final class RemoteReport {
         }
     }
 
+    /** Prints how many times slower each result is than the same one of another report. */
+    void printRatios(String title, RemoteReport baseline) {
+        System.out.printf("%n%s%n", title);
+        results.forEach((row, states) -> states.keySet().forEach(state -> {
+            double ratio =
+                    median(row, state).value() / baseline.median(row, state).value();
+            System.out.printf("%-34s %-16s %6.2f%n", row.label, state.label, row == Row.SELECT ? 1 / ratio : ratio);
+        }));
+    }
+
     private void printRates(List<RemoteState> states) {
         Result baseline = median(Row.SELECT, RemoteState.DIRECTORY);
         System.out.printf(

@@ -18,6 +18,8 @@ final class Help {
             List.of("doctor", "Check this machine, its peers and the bucket, and say what to change."),
             List.of("backup", "Save the platform's keys, or copy its bucket: 'backup keys', 'backup copy'."),
             List.of("recover", "Rebuild a platform from its bucket and keys, or check that it works."),
+            List.of("bucket-key", "Create and rotate the keys that encrypt the bucket."),
+            List.of("object", "Print an object of the bucket: 'object cat KEY'."),
             List.of("bench", "Run a benchmark."),
             List.of("verify", "Check the rules of WAL and history in a simulation."));
 
@@ -51,7 +53,9 @@ final class Help {
             new Section("Tenants, keys and logins", "tenant, key, grant, people, logins, login, logout, profile"),
             new Section("Tools", "mcp, api, pgbench, completion"),
             new Section("Run a cluster", "node, join, token, config, doctor, postgres, nodes, groups, db move, rotate"),
-            new Section("Back up and repair", "backup, recover, db verify, db repair, db damage, timelines"),
+            new Section(
+                    "Back up and repair",
+                    "backup, recover, bucket-key, db verify, db repair, db damage, timelines, object"),
             new Section("Test the platform", "bench, verify"));
 
     private Help() {}

@@ -89,6 +89,7 @@ export default {
   problem_zone: 'A zone’s loss may stop databases',
   problem_import: 'Import stalled',
   problem_drain: 'A node’s drain cannot finish',
+  problem_bucket_key: 'A bucket key is not saved, or a node lacks it',
   problem_backup_copy: 'The copy of the bucket is too old',
   problem_cluster_full: 'Cluster full',
   problem_cluster_nearly_full: 'Cluster nearly full',

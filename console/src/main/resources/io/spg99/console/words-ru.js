@@ -89,6 +89,7 @@ export default {
   problem_zone: 'Потеря зоны может остановить базы',
   problem_import: 'Импорт застрял',
   problem_drain: 'Узел не удаётся освободить',
+  problem_bucket_key: 'Ключ бакета не сохранён или отсутствует на узле',
   problem_backup_copy: 'Копия бакета устарела',
   problem_cluster_full: 'Кластер заполнен',
   problem_cluster_nearly_full: 'Кластер почти заполнен',

@@ -71,7 +71,7 @@ class ArchitectureTest {
             new MavenModule(
                     "storage-clients",
                     "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver"
-                            + " storage.history storage.integrity storage.agent",
+                            + " storage.history storage.integrity storage.agent storage.encryption",
                     "postgres-runtime"),
             new MavenModule(
                     "storage-snapshots",

@@ -183,8 +183,19 @@ class ClientIT {
         }
         listed.removeAll(Set.of("pgbench", "pg_dump"));
         // These belong to the server program.
-        listed.removeAll(
-                Set.of("dev", "node", "join", "config", "postgres", "doctor", "backup", "recover", "bench", "verify"));
+        listed.removeAll(Set.of(
+                "dev",
+                "node",
+                "join",
+                "config",
+                "postgres",
+                "doctor",
+                "backup",
+                "recover",
+                "bucket-key",
+                "object",
+                "bench",
+                "verify"));
         // These need several nodes, or would disturb the other tests of this platform. The cluster test runs them.
         listed.removeAll(Set.of("nodes drain", "nodes undrain", "nodes remove", "rotate ca", "rotate master-key"));
         // These need a second Safekeeper group. GroupsIT runs them.

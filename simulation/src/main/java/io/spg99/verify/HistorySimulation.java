@@ -70,12 +70,12 @@ final class HistorySimulation {
     private boolean checkPlanned;
     private boolean quiet;
 
-    private HistorySimulation(long seed, Trace trace) {
+    private HistorySimulation(long seed, Trace trace, boolean encrypted) {
         scheduler = new Scheduler(seed, trace);
         InstantSource time = () -> BEGIN.plusMillis(scheduler.now() / Scheduler.MILLI);
         clock = time.withZone(ZoneOffset.UTC);
         tasks = new SimTasks(scheduler, coverage);
-        bucket = new SimBucket(tasks, this::added, this::removed);
+        bucket = SimBucket.create(tasks, this::added, this::removed, encrypted);
         rules = new HistoryRules(bucket);
         redo = new SimRedo(bucket, scheduler, tasks, clock, rules);
         readers = new SimReaders(bucket, scheduler, tasks, clock, rules, coverage);
@@ -85,9 +85,17 @@ final class HistorySimulation {
                 new Collector(bucket, GRACE, clock, this::isUpgraded, 1));
     }
 
-    /** @throws Violation if a rule is broken */
+    /**
+     * An even seed has an encrypted bucket.
+     *
+     * @throws Violation if a rule is broken
+     */
     static Coverage run(long seed, Trace trace) {
-        HistorySimulation simulation = new HistorySimulation(seed, trace);
+        return run(seed, trace, seed % 2 == 0);
+    }
+
+    static Coverage run(long seed, Trace trace, boolean encrypted) {
+        HistorySimulation simulation = new HistorySimulation(seed, trace, encrypted);
         try {
             simulation.run();
             return simulation.coverage;

@@ -39,6 +39,14 @@ class HistorySimulationTest {
         assertEquals(trace(4711), trace(4711));
     }
 
+    @Test
+    void givenAnEncryptedBucket_thenASeedMakesTheSameRequestsWithTheSameResults() {
+        Trace encrypted = Trace.last(Integer.MAX_VALUE);
+        HistorySimulation.run(4711, encrypted, true);
+
+        assertEquals(trace(4711), encrypted.lines());
+    }
+
     private static List<String> trace(long seed) {
         Trace all = Trace.last(Integer.MAX_VALUE);
         Seeds.HISTORY.run(seed, all);

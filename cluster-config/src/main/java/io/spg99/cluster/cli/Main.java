@@ -32,7 +32,9 @@ import picocli.CommandLine.Model.CommandSpec;
             PostgresCommand.class,
             DoctorCommand.class,
             BackupCommand.class,
-            RecoverCommand.class
+            RecoverCommand.class,
+            BucketKeyCommand.class,
+            ObjectCommand.class
         },
         footer = "spg99 dev")
 public final class Main {

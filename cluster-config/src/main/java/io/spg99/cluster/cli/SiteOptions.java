@@ -11,6 +11,9 @@ import picocli.CommandLine.Option;
 /** The options that {@code backup keys} and {@code recover} share. */
 final class SiteOptions {
 
+    static final String PASSPHRASE_HELP =
+            "Read the passphrase from a file (default: " + Passphrase.VARIABLE + ", else a prompt).";
+
     @Option(names = "--data", paramLabel = "DIR", description = "The data directory of 'spg99 dev' (default: .spg99).")
     private @Nullable Path data;
 
@@ -20,10 +23,7 @@ final class SiteOptions {
             description = "The file of a control node, or the settings file of 'spg99 dev'.")
     private @Nullable Path config;
 
-    @Option(
-            names = "--passphrase-file",
-            paramLabel = "FILE",
-            description = "Read the passphrase from a file (default: " + Passphrase.VARIABLE + ", else a prompt).")
+    @Option(names = "--passphrase-file", paramLabel = "FILE", description = PASSPHRASE_HELP)
     private @Nullable Path passphraseFile;
 
     Site site() {

@@ -95,6 +95,7 @@ final class HealthChecks {
         SelfCheck.Subject subject = subject(limits);
         SelfCheck check = new SelfCheck(
                 subject, limits, node.resources().meters(), this::noticedFaults, node.resources()::largestOnDisk);
+        cluster.ifPresent(result -> check.noteSavedKeys(result::savedBucketKeys));
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage, () -> !started), "health-reporter");
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
@@ -258,7 +259,8 @@ final class HealthChecks {
                 : StorageProbes.directory(settings.data().resolve("objects"), resources::storage);
         // Looking at a directory costs nothing.
         Duration interval = bucket.isPresent() ? limits.probeInterval() : Duration.ZERO;
-        return Optional.of(new ObjectStorageWatch(resources.requests(), probe, interval, System::nanoTime));
+        return Optional.of(
+                new ObjectStorageWatch(resources.requests(), probe, interval, System::nanoTime, resources::objects));
     }
 
     private ClusterView view(ClusterNodes nodes) {

@@ -7,6 +7,7 @@ import io.spg99.cluster.system.JournalAddress;
 import io.spg99.cluster.system.SystemWriter;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogSettings;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.storage.agent.AgentSession;
@@ -98,6 +99,10 @@ final class NodeJournal {
         if (node.settings().member().recovery() > 0) {
             // The timelines of a recovery share layers with the former ones.
             catalog.refuseOlderPrograms().toCompletableFuture().join();
+        }
+        if (ObjectStorage.keyFile(node.config()).isPresent() && node.settings().has(Role.COMPUTE)) {
+            // Only a node that uses the store has shown that the setting is right. PageserverGate asks after this.
+            catalog.require(Feature.ENCRYPTION.format()).toCompletableFuture().join();
         }
         return catalog;
     }

@@ -15,6 +15,9 @@ import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.PlatformArchitecture;
 import io.spg99.compute.limit.LimitCounters;
 import io.spg99.lifecycle.database.DatabaseProblems;
+import io.spg99.storage.encryption.BucketKeyException;
+import io.spg99.storage.encryption.CheckedStore;
+import io.spg99.storage.encryption.EncryptedStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
@@ -53,7 +56,7 @@ final class NodeResources implements AutoCloseable {
     record Storage(
             PostgresBuilds builds,
             OsUser user,
-            ObjectStore objects,
+            CheckedStore objects,
             BaseImages images,
             PageServices pageServices,
             Optional<ComputeNode> compute) {
@@ -117,10 +120,9 @@ final class NodeResources implements AutoCloseable {
                 .description(
                         "The Landlock ABI that confines this node's PostgreSQL servers; 0 if they are not confined")
                 .register(meters);
-        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
-        if (objects instanceof AutoCloseable closeable) {
-            resources.add(closeable);
-        }
+        CheckedStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
+        resources.add(objects);
+        prepareEncryption(config);
         requireCurrentRecovery(settings, config, objects);
         requireSameArchitecture(config, objects);
         BaseImages images =
@@ -176,6 +178,18 @@ final class NodeResources implements AutoCloseable {
         return obstacle;
     }
 
+    /** The file is read here, because a start does not wait for object storage. */
+    private static void prepareEncryption(Config config) {
+        ObjectStorage.keys(config).ifPresent(file -> {
+            try {
+                file.keys();
+            } catch (BucketKeyException e) {
+                throw new UserError(e.reason() + ": " + e.fix());
+            }
+            Thread.ofPlatform().daemon().name("cipher-warm-up").start(EncryptedStore::warmUp);
+        });
+    }
+
     /** A node may start while object storage is away. The system database repeats this check before it starts. */
     private static void requireCurrentRecovery(NodeSettings settings, Config config, ObjectStore objects) {
         try {
@@ -188,6 +202,8 @@ final class NodeResources implements AutoCloseable {
                     .ifPresent(why -> {
                         throw new UserError(why);
                     });
+        } catch (BucketKeyException e) {
+            throw new UserError("cannot use object storage, because %s: %s".formatted(e.reason(), e.fix()));
         } catch (IOException e) {
             LOG.info("cannot read the number of the platform's latest recovery: {}", e.getMessage());
         }
@@ -230,6 +246,13 @@ final class NodeResources implements AutoCloseable {
     Optional<PostgresBuilds> builds() {
         return storage.state() == Future.State.SUCCESS
                 ? Optional.of(storage.resultNow().builds())
+                : Optional.empty();
+    }
+
+    /** Returns empty while the storage is not open, and on a node that has none. Does not block. */
+    Optional<CheckedStore> objects() {
+        return storage.state() == Future.State.SUCCESS
+                ? Optional.of(storage.resultNow().objects())
                 : Optional.empty();
     }
 

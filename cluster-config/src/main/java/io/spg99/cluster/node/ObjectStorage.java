@@ -3,6 +3,11 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.spg99.storage.encryption.BucketKeyFile;
+import io.spg99.storage.encryption.CheckedStore;
+import io.spg99.storage.encryption.EncryptedStore;
+import io.spg99.storage.encryption.KeySource;
+import io.spg99.storage.encryption.PlainStore;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.RequestObserver;
@@ -17,9 +22,23 @@ import java.util.Set;
 /** The object storage that the configuration names: {@code spg99.object-storage}. */
 public final class ObjectStorage {
 
+    public static final String KEY_FILE = "spg99.object-storage.key-file";
+
     private static final String KIND = "spg99.object-storage.kind";
 
     private ObjectStorage() {}
+
+    /** Returns the file of the keys that encrypt the objects; empty if they are plain. */
+    public static Optional<Path> keyFile(Config root) {
+        return Optional.of(root.getString(KEY_FILE).strip())
+                .filter(file -> !file.isEmpty())
+                .map(Path::of);
+    }
+
+    /** Returns the keys of {@link #keyFile}, which are read when they are needed. */
+    public static Optional<KeySource> keys(Config root) {
+        return keyFile(root).map(BucketKeyFile::new);
+    }
 
     /** Whether it is a directory. */
     public static boolean isLocal(Config root) {
@@ -48,20 +67,46 @@ public final class ObjectStorage {
      * @param observer  is told of them too
      * @throws IOException what is wrong with the directory, the configuration, or a server that cannot be used
      */
-    static ObjectStore open(Config root, Path directory, MeterRegistry meters, RequestObserver observer)
+    static CheckedStore open(Config root, Path directory, MeterRegistry meters, RequestObserver observer)
             throws IOException {
+        return forWriting(
+                openRaw(root, directory, new ObjectStorageMetrics(meters).and(observer)), keys(root), KEY_FILE);
+    }
+
+    /**
+     * Opens it with other keys than those of its settings.
+     *
+     * @param setting the one that names the keys, for messages
+     */
+    public static CheckedStore open(Config root, Path directory, Optional<KeySource> keys, String setting)
+            throws IOException {
+        return forWriting(openRaw(root, directory, RequestObserver.NONE), keys, setting);
+    }
+
+    private static ObjectStore openRaw(Config root, Path directory, RequestObserver observer) throws IOException {
         requireValid(root);
         return isLocal(root)
                 ? new LocalObjectStore(directory)
-                : openS3(s3(root.getConfig("spg99.object-storage.s3")), new ObjectStorageMetrics(meters).and(observer));
+                : openS3(s3(root.getConfig("spg99.object-storage.s3")), observer);
+    }
+
+    private static CheckedStore forWriting(ObjectStore raw, Optional<KeySource> keys, String setting) {
+        return keys.isPresent() ? new EncryptedStore(raw, keys.get()) : new PlainStore(raw, setting);
     }
 
     /** Opening it writes nothing, so that read-only credentials are enough. */
     public static ObjectStore openForReading(Config root, Path directory) throws IOException {
+        return openForReading(root, directory, keys(root), KEY_FILE);
+    }
+
+    /** Like {@link #open(Config, Path, Optional, String)}, and writes nothing. */
+    public static CheckedStore openForReading(Config root, Path directory, Optional<KeySource> keys, String setting)
+            throws IOException {
         requireValid(root);
-        return isLocal(root)
+        ObjectStore raw = isLocal(root)
                 ? LocalObjectStore.forReading(directory)
                 : new S3ObjectStore(s3(root.getConfig("spg99.object-storage.s3")));
+        return keys.isPresent() ? EncryptedStore.forReading(raw, keys.get()) : new PlainStore(raw, setting);
     }
 
     /**

@@ -7,6 +7,8 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.ObjectStorage;
 import io.spg99.cluster.recovery.BackupCopy;
 import io.spg99.cluster.recovery.Site;
+import io.spg99.storage.encryption.BucketKeyFile;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
@@ -22,6 +24,8 @@ import java.util.regex.Pattern;
 /** What {@code --to} names: a directory, or a bucket that {@code spg99.backup.s3} describes. */
 public final class CopyTarget implements BackupCopy.Target {
 
+    static final String KEY_FILE = "spg99.backup.key-file";
+
     private static final String STORAGE = "spg99.object-storage";
     private static final String S3 = STORAGE + ".s3";
     private static final String BACKUP = "spg99.backup.s3";
@@ -34,8 +38,10 @@ public final class CopyTarget implements BackupCopy.Target {
     private final String name;
     private final Config settings;
     private final Path directory;
+    private final Optional<KeySource> keys;
 
-    private CopyTarget(String name, Config settings, Path directory) {
+    private CopyTarget(String name, Config settings, Path directory, Optional<KeySource> keys) {
+        this.keys = keys;
         this.name = name;
         this.settings = settings;
         this.directory = directory;
@@ -45,6 +51,7 @@ public final class CopyTarget implements BackupCopy.Target {
     public static CopyTarget of(Site source, String to) throws IOException {
         Path objects = DataDirectory.objects(source.data());
         Optional<S3Settings> bucket = ObjectStorage.bucket(source.settings());
+        Optional<KeySource> keys = source.copyKeyFile().map(BucketKeyFile::new);
         if (!NOT_A_DIRECTORY.matcher(to).matches()) {
             Path directory = real(Path.of(to));
             if (Files.exists(directory) && !Files.isDirectory(directory)) {
@@ -54,7 +61,7 @@ public final class CopyTarget implements BackupCopy.Target {
                     && (directory.startsWith(real(objects)) || real(objects).startsWith(directory)));
             requireNoForeignFile(directory);
             return new CopyTarget(
-                    directory.toString(), ConfigFactory.parseMap(Map.of(STORAGE + ".kind", "local")), directory);
+                    directory.toString(), ConfigFactory.parseMap(Map.of(STORAGE + ".kind", "local")), directory, keys);
         }
         Matcher parts = BUCKET.matcher(to);
         if (!parts.matches()) {
@@ -69,7 +76,7 @@ public final class CopyTarget implements BackupCopy.Target {
                 .withFallback(source.settings().getConfig(BACKUP).atPath(S3));
         S3Settings target = validated(settings);
         requireApart(bucket.filter(first -> overlap(first, target)).isPresent());
-        return new CopyTarget(to, settings, objects);
+        return new CopyTarget(to, settings, objects, keys);
     }
 
     /** The pass refuses foreign directories, but it does not see files at the top, where no object lies. */
@@ -124,11 +131,11 @@ public final class CopyTarget implements BackupCopy.Target {
 
     @Override
     public Site.Bucket read() throws IOException {
-        return new Site.Bucket(ObjectStorage.openForReading(settings, directory));
+        return new Site.Bucket(ObjectStorage.openForReading(settings, directory, keys, KEY_FILE));
     }
 
     @Override
     public Site.Bucket write() throws IOException {
-        return new Site.Bucket(ObjectStorage.open(settings, directory));
+        return new Site.Bucket(ObjectStorage.open(settings, directory, keys, KEY_FILE));
     }
 }

@@ -12,6 +12,8 @@ import io.spg99.cluster.node.ObjectStorage;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.RoleIdentities;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.storage.encryption.CheckedStore;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.object.S3Settings;
 import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
@@ -78,6 +80,16 @@ public record DoctorTarget(Optional<NodeFile> node, Path data, Config settings, 
     @Override
     public Optional<S3Settings> bucket() throws IOException {
         return ObjectStorage.bucket(settings);
+    }
+
+    @Override
+    public Optional<String> checkBucketKeys() throws IOException {
+        Optional<KeySource> keys = ObjectStorage.keys(settings);
+        try (CheckedStore store =
+                ObjectStorage.openForReading(settings, DataDirectory.objects(data), keys, ObjectStorage.KEY_FILE)) {
+            store.check();
+        }
+        return keys.isPresent() ? Optional.of(keys.get().keys().primary()) : Optional.empty();
     }
 
     @Override

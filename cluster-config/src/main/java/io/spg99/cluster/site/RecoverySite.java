@@ -18,6 +18,7 @@ import io.spg99.cluster.system.JournalAddress;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
@@ -105,12 +106,37 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
 
     @Override
     public Bucket readBucket() throws IOException {
-        return new Bucket(ObjectStorage.openForReading(settings, DataDirectory.objects(data)));
+        return readBucket(ObjectStorage.keys(settings));
     }
 
     @Override
     public Bucket writeBucket() throws IOException {
-        return new Bucket(ObjectStorage.open(settings, DataDirectory.objects(data)));
+        return writeBucket(ObjectStorage.keys(settings));
+    }
+
+    @Override
+    public Bucket readBucket(Optional<KeySource> keys) throws IOException {
+        return new Bucket(
+                ObjectStorage.openForReading(settings, DataDirectory.objects(data), keys, ObjectStorage.KEY_FILE));
+    }
+
+    @Override
+    public Bucket writeBucket(Optional<KeySource> keys) throws IOException {
+        return new Bucket(ObjectStorage.open(settings, DataDirectory.objects(data), keys, ObjectStorage.KEY_FILE));
+    }
+
+    @Override
+    public Optional<Path> keyFile() {
+        return ObjectStorage.keyFile(settings);
+    }
+
+    @Override
+    public Optional<Path> copyKeyFile() {
+        String file = settings.getString(CopyTarget.KEY_FILE).strip();
+        if (file.isEmpty()) {
+            return keyFile();
+        }
+        return file.equalsIgnoreCase("none") ? Optional.empty() : Optional.of(Path.of(file));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.spg99.cluster.node;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,13 +10,14 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.encryption.CheckedStore;
+import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.RequestObserver;
-import io.spg99.storage.object.S3ObjectStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,9 +40,9 @@ class ObjectStorageTest {
     void givenNothing_whenOpened_thenItIsTheDirectory() throws IOException {
         Config config = config("");
         assertTrue(ObjectStorage.isLocal(config));
-        LocalObjectStore store = assertInstanceOf(LocalObjectStore.class, ObjectStorage.open(config, directory));
+        ObjectStore store = ObjectStorage.open(config, directory);
         assertTrue(store.putIfAbsent("a/b", new byte[] {1}));
-        assertTrue(new LocalObjectStore(directory).exists("a/b"));
+        assertArrayEquals(new byte[] {1}, Files.readAllBytes(directory.resolve("a/b")));
     }
 
     @Test
@@ -53,8 +54,10 @@ class ObjectStorageTest {
             asked.add(exchange.getRequestMethod() + " " + exchange.getRequestURI() + " "
                     + signed.replaceAll(".*Credential=([^/]*)/[0-9]*/([^/]*)/.*", "$1 $2"));
             exchange.getRequestBody().readAllBytes();
-            exchange.sendResponseHeaders(404, 0);
-            exchange.getResponseBody().write("<Error><Code>NoSuchKey</Code></Error>".getBytes(StandardCharsets.UTF_8));
+            boolean lists = String.valueOf(exchange.getRequestURI().getQuery()).contains("list-type");
+            exchange.sendResponseHeaders(lists ? 200 : 404, 0);
+            String body = lists ? "<ListBucketResult/>" : "<Error><Code>NoSuchKey</Code></Error>";
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
             exchange.close();
         });
         server.start();
@@ -64,8 +67,7 @@ class ObjectStorageTest {
                     s3 { endpoint = "http://127.0.0.1:%d", bucket = pages, prefix = "a/platform", region = eu-north-1
                          access-key = key, secret-key = secret }""".formatted(server.getAddress().getPort()));
             PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-            try (S3ObjectStore store = assertInstanceOf(
-                    S3ObjectStore.class, ObjectStorage.open(config, directory, meters, RequestObserver.NONE))) {
+            try (CheckedStore store = ObjectStorage.open(config, directory, meters, RequestObserver.NONE)) {
                 assertEquals(false, store.exists("timelines/x"));
             }
             String metrics = meters.scrape();

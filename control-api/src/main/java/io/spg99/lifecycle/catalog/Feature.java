@@ -50,6 +50,9 @@ public record Feature(String name, Format format) {
     public static final Feature LIMITED_KEYS = new Feature("limited keys", Format.V15);
     public static final Feature GRANTS = new Feature("grants", Format.V15);
 
+    /** A platform has it from its first start on, so it is recorded even beside an older node. */
+    public static final Feature ENCRYPTION = new Feature("encrypted object storage", Format.V16);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

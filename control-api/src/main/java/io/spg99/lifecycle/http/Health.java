@@ -80,7 +80,8 @@ public interface Health {
         SHARD_COORDINATOR,
         DATABASE,
         OPERATION,
-        MESSAGE;
+        MESSAGE,
+        BUCKET_KEY;
 
         @JsonValue
         public String word() {

@@ -63,27 +63,20 @@ class FormatTest {
         }
 
         assertEquals(
-                Map.of(
-                        Format.V3,
-                        Set.of("HISTORY"),
-                        Format.V5,
-                        Set.of("RESTORE_POINTS", "PREPARED_BRANCHES", "BRANCH_KEYS", "REQUIRED_SCRIPTS"),
-                        Format.V6,
-                        Set.of("SECOND_GROUP"),
-                        Format.V7,
-                        Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS"),
-                        Format.V8,
-                        Set.of("SHARED_ROLES", "TENANT_LOCALE"),
-                        Format.V9,
-                        Set.of("PATCHES"),
-                        Format.V11,
-                        Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD"),
-                        Format.V12,
-                        Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE", "TRIAL_CHECKS"),
-                        Format.V14,
-                        Set.of("RESTART"),
-                        Format.V15,
-                        Set.of("SQL_LOGINS", "LIMITED_KEYS", "GRANTS")),
+                Map.ofEntries(
+                        Map.entry(Format.V3, Set.of("HISTORY")),
+                        Map.entry(
+                                Format.V5,
+                                Set.of("RESTORE_POINTS", "PREPARED_BRANCHES", "BRANCH_KEYS", "REQUIRED_SCRIPTS")),
+                        Map.entry(Format.V6, Set.of("SECOND_GROUP")),
+                        Map.entry(Format.V7, Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS")),
+                        Map.entry(Format.V8, Set.of("SHARED_ROLES", "TENANT_LOCALE")),
+                        Map.entry(Format.V9, Set.of("PATCHES")),
+                        Map.entry(Format.V11, Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD")),
+                        Map.entry(Format.V12, Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE", "TRIAL_CHECKS")),
+                        Map.entry(Format.V14, Set.of("RESTART")),
+                        Map.entry(Format.V15, Set.of("SQL_LOGINS", "LIMITED_KEYS", "GRANTS")),
+                        Map.entry(Format.V16, Set.of("ENCRYPTION"))),
                 features);
     }
 

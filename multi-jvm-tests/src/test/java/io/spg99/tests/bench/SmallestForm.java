@@ -11,11 +11,14 @@ import java.util.stream.Stream;
  */
 enum SmallestForm {
     COLD_START(
-            Subject.WAKES, "cold-start --sizes 1 --rounds 1 --warm-up 0 --pause 0 --unconfined --shared-roles 2", """
+            Subject.WAKES,
+            "cold-start --sizes 1 --rounds 1 --warm-up 0 --pause 0 --unconfined --encrypted --shared-roles 2",
+            """
             spg99, stopped database, 1 MB # # # #
             spg99, not confined, 1 MB # # # #
             PostgreSQL, local directory # # #
             confined to not confined: #
+            encrypted to plain: #
             with shared roles to without: #
             all servers run PostgreSQL #
             postgres #"""),
@@ -70,6 +73,9 @@ enum SmallestForm {
             stock, alone # # # # #
             stock, 3 standbys, ANY 2 # # # # #
             the same, TCP with TLS # # # # #"""),
+    COMMIT_ENCRYPTED(
+            Subject.TRANSACTIONS, "commit --encrypted --scale 1 --clients 2 --rounds 1 --seconds 0 --warm-up 0", """
+            2 clients: plain # tps, encrypted # tps, plain to encrypted: #"""),
     GATEWAY(Subject.TRANSACTIONS, "gateway --scale 1 --clients 2 --rounds 1 --seconds 0 --warm-up 0", """
             simple, 2 clients, TLS off
             extended, 2 clients, TLS on
@@ -141,6 +147,12 @@ enum SmallestForm {
             table scan after a wake, ms # | # # # | # # # | # # #
             select-only after a wake, tps # | # # # | # # # | # # #
             crash to next commit, ms # | # # # | # # # | # # #"""),
+    REMOTE_ENCRYPTED(
+            Subject.STORAGE,
+            "remote --encrypted --rows scan --states down --scale 1 --rounds 1 --delay 0 --warm-up 0",
+            """
+            encrypted, slower than plain
+            table scan after a wake, ms Pageserver down #"""),
     REMOTE_WRITES(Subject.STORAGE, "remote --tpcb 0.01 --states empty --scale 1 --delay 0 --warm-up 0", """
             # tps; transactions took # ms (median), # ms (p99) and # ms (longest)
             snapshot lag: median # MB, largest # MB, last # MB"""),

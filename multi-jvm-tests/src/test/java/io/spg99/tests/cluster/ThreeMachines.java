@@ -92,6 +92,7 @@ final class ThreeMachines implements AutoCloseable {
     private final Map<Integer, ApiClient> apis = new HashMap<>();
     private final Map<String, String> trusted = new HashMap<>();
     private Optional<S3Server> storage = Optional.empty();
+    private boolean encrypted;
     private String key = "";
     private Optional<PrintedDsn> dsn = Optional.empty();
 
@@ -105,6 +106,11 @@ final class ThreeMachines implements AutoCloseable {
 
     /** Types the manual's commands, and returns when all nodes are ready. */
     static ThreeMachines setUp(FailureDetector detector) throws Exception {
+        // Earlier releases, which some tests install, do not know the setting of the key file.
+        return setUp(detector, false);
+    }
+
+    static ThreeMachines setUp(FailureDetector detector, boolean encrypted) throws Exception {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         Optional<InstalledPackage> installed = InstalledPackage.find();
         assumeTrue(
@@ -112,6 +118,7 @@ final class ThreeMachines implements AutoCloseable {
                 "no package was made: it needs GNU tar");
         ThreeMachines cluster =
                 new ThreeMachines(DevProcess.temporaryDirectory(), installed, Machines.open(STORAGE), detector);
+        cluster.encrypted = encrypted;
         try {
             cluster.followTheManual();
             return cluster;
@@ -130,7 +137,7 @@ final class ThreeMachines implements AutoCloseable {
         terminal(1).install(Optional.empty());
         terminal(2).install(Optional.empty());
         List<TypedCommand> commands = TypedCommand.below("cluster.md", "## Set up three machines");
-        assertTrue(commands.size() > ALL.size() && commands.size() < 10, "commands: " + commands.size());
+        assertTrue(commands.size() > ALL.size() && commands.size() <= 10, "commands: " + commands.size());
         typeFromTheStart(commands);
         terminal(3).install(Optional.empty());
         trust(PLATFORM, data(2).resolve("pki/ca.crt"));
@@ -182,6 +189,7 @@ final class ThreeMachines implements AutoCloseable {
                 }
                 %s
                 %s
+                %s
                 """.formatted(
                         name(machine),
                         data(machine),
@@ -191,6 +199,7 @@ final class ThreeMachines implements AutoCloseable {
                         address(3),
                         machine,
                         storage.map(S3Server::settings).orElse(""),
+                        encrypted ? "spg99.object-storage.key-file = \"%s\"".formatted(bucketKeys(machine)) : "",
                         detector.setting);
     }
 
@@ -258,6 +267,9 @@ final class ThreeMachines implements AutoCloseable {
             // Nobody is at a terminal to confirm.
             type(command.machine(), command.line() + (command.line().startsWith("spg99 recover ") ? " --yes" : ""));
             carryTokens(command.machine());
+            if (command.line().matches("spg99 (bucket-key|recover) .*") && Files.exists(bucketKeys(1))) {
+                carryBucketKeys();
+            }
         }
     }
 
@@ -281,6 +293,25 @@ final class ThreeMachines implements AutoCloseable {
                 Files.move(made, home(machine).resolve(made.getFileName()), StandardCopyOption.REPLACE_EXISTING);
             }
         }
+    }
+
+    Path bucketKeys(int machine) {
+        return home(machine).resolve("bucket.keys");
+    }
+
+    private void carryBucketKeys() throws IOException {
+        for (int machine : ALL.subList(1, ALL.size())) {
+            Path draft = Files.copy(bucketKeys(1), home(machine).resolve("bucket.keys.new"));
+            Files.move(draft, bucketKeys(machine), StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
+    /** Ends the bucket's server. Machines that are replaced afterwards share this directory as their object storage. */
+    void replaceBucketBy(Path copy) throws IOException {
+        storage.ifPresent(S3Server::close);
+        storage = Optional.empty();
+        FileTree.delete(directory.resolve("objects"));
+        Files.move(copy, directory.resolve("objects"));
     }
 
     /** Waits until the machine's node has printed these words since its start. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -35,6 +36,7 @@ class CombinedFeaturesIT {
 
     private static final String MINUTES = "spg99.combined.minutes";
     private static final String STEPS = "spg99.combined.steps";
+    private static final String ENCRYPTED = "spg99.combined.encrypted";
 
     /** The fixed seeds begin with combinations that have failed before, and with what happens to a job. */
     static final List<List<Step>> OPENINGS = List.of(
@@ -66,8 +68,12 @@ class CombinedFeaturesIT {
     private LogRule log;
 
     @BeforeAll
-    void start() throws IOException {
-        platform = new TwoGroups();
+    void start() throws IOException, InterruptedException {
+        startPlatform(Boolean.getBoolean(ENCRYPTED));
+    }
+
+    private void startPlatform(boolean encrypted) throws IOException, InterruptedException {
+        platform = new TwoGroups(encrypted);
         platform.start();
         log = new LogRule(platform.logs());
     }
@@ -98,8 +104,7 @@ class CombinedFeaturesIT {
             return Stream.iterate(first, seed -> Instant.now().isBefore(end), seed -> seed + 1)
                     .map(seed -> test(seed, List.of(), LENGTH));
         }
-        Stream<DynamicTest> fixed =
-                IntStream.range(0, OPENINGS.size()).mapToObj(n -> test(first + n, OPENINGS.get(n), FIXED_LENGTH));
+        Stream<DynamicTest> fixed = fixedSeeds();
         return Rounds.all() ? Stream.concat(fixed, untilAllPairsAreCovered(first + OPENINGS.size())) : fixed;
     }
 
@@ -143,6 +148,28 @@ class CombinedFeaturesIT {
             scenario.take(Step.SCALE);
             scenario.take(Step.SCHEDULE_JOB);
         }
+    }
+
+    /** It replaces the platform, so it comes last. */
+    @TestFactory
+    @LongRunning
+    @Order(4)
+    Stream<DynamicTest> givenAnEncryptedBucket_thenTheSameHolds() throws Exception {
+        platform.close();
+        startPlatform(true);
+        return Stream.concat(
+                fixedSeeds(),
+                Stream.of(
+                        dynamicTest(
+                                "a cut lineage",
+                                this::givenACutLineage_thenASlotAReplicaAndTheEarlierMomentsHaveTheRightRows),
+                        dynamicTest(
+                                "a recovery",
+                                this::givenAJobAndALibrary_whenThePlatformIsRecovered_thenTheJobRunsOnlyWhenTurnedOn)));
+    }
+
+    private Stream<DynamicTest> fixedSeeds() {
+        return IntStream.range(0, OPENINGS.size()).mapToObj(n -> test(Seed.get() + n, OPENINGS.get(n), FIXED_LENGTH));
     }
 
     private Stream<DynamicTest> untilAllPairsAreCovered(long first) {

@@ -2,12 +2,15 @@ package io.spg99.tests.combined;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.WalFiles;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.tests.FirstColumn;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.Standbys;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
+import java.io.FileNotFoundException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -31,19 +34,25 @@ final class ServerSteps {
     }
 
     /** Writes and sleeps until the archive's history file lacks the present generation. */
-    static void wakeUntilCut(Scenario scenario, Model database, Path objects) throws SQLException {
+    static void wakeUntilCut(Scenario scenario, Model database, ObjectStore objects) throws SQLException {
         Tenant tenant = scenario.tenant;
         long present = FirstColumn.number(tenant.session(database), GENERATION);
-        Path wal = objects.resolve(
-                "timelines/" + tenant.view(database.name).path("timeline_id").asText() + "/wal");
+        String wal =
+                "timelines/" + tenant.view(database.name).path("timeline_id").asText() + "/wal/";
         Tenant.await("a cut of the lineage")
-                .ignoreException(NoSuchFileException.class)
+                .ignoreException(FileNotFoundException.class)
                 .until(() -> {
                     SqlSteps.write(scenario, database, Contents.MAIN_TABLE);
                     int last = (int) FirstColumn.number(tenant.session(database), GENERATION);
                     tenant.api().stop(tenant.name, database.name);
                     tenant.awaitView(database, view -> view.path("snapshot_lsn").equals(view.path("wal_lsn")));
-                    return PgWalDirectory.readHistory(wal, last).first().generation() > present;
+                    try (InputStream in = objects.open(wal + WalFiles.historyName(last))) {
+                        String history = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
+                        return WalFiles.parseHistory(history, Lsn.ZERO, last)
+                                        .first()
+                                        .generation()
+                                > present;
+                    }
                 });
     }
 

@@ -1,11 +1,16 @@
 package io.spg99.tests.combined;
 
+import io.spg99.storage.encryption.BucketKeyFile;
+import io.spg99.storage.encryption.EncryptedStore;
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.tests.BucketRecovery;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.EncryptedBucket;
 import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
@@ -13,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,13 +48,18 @@ final class TwoGroups implements AutoCloseable {
     private final int port = ReservedPorts.next();
     private final Map<String, Path> nodes = new LinkedHashMap<>();
     private final List<SafekeeperProcess> safekeepers = new ArrayList<>();
-    private Map<String, String> builds = Map.of();
+    private final Map<String, String> environment = new HashMap<>();
     private @Nullable DevProcess dev;
 
-    TwoGroups() throws IOException {}
+    private final Map<String, String> bucketKeys;
 
-    void start() throws IOException {
-        builds = InstalledTools.withBothVersions(directory.resolve(BUILDS));
+    TwoGroups(boolean encrypted) throws IOException {
+        bucketKeys = encrypted ? EncryptedBucket.environment(directory) : Map.of();
+    }
+
+    void start() throws IOException, InterruptedException {
+        environment.putAll(InstalledTools.withBothVersions(directory.resolve(BUILDS)));
+        environment.putAll(bucketKeys);
         nodes.put("dev", data);
         startDev();
         for (String id : List.of("sk1", "sk2", "sk3")) {
@@ -64,16 +75,35 @@ final class TwoGroups implements AutoCloseable {
                                 .at("/items/1/reachable")
                                 .asInt()
                         == safekeepers.size());
+        if (!bucketKeys.isEmpty()) {
+            saveKeys();
+        }
+    }
+
+    /** Health warns until then. */
+    private void saveKeys() throws IOException, InterruptedException {
+        new BucketRecovery(data, environment).backUpKeys();
+        Awaitility.await("health knows that the keys are saved")
+                .atMost(Limits.HANG)
+                .until(() -> !dev().api().get("/v2/health").toString().contains("bucket_key"));
     }
 
     void startDev() throws IOException {
         dev = DevProcess.start(
-                data, builds, "--config", settings, "--cluster-port", String.valueOf(port), "--idle-timeout", "never");
+                data,
+                environment,
+                "--config",
+                settings,
+                "--cluster-port",
+                String.valueOf(port),
+                "--idle-timeout",
+                "never");
     }
 
     /** Destroys all nodes when the bucket has this database, and returns the report of their recovery. */
     String recoverFromBucket(String database) throws IOException, InterruptedException {
-        BucketRecovery recovery = new BucketRecovery(data, builds);
+        BucketRecovery recovery = new BucketRecovery(data, environment);
+        Files.deleteIfExists(directory.resolve("platform.keys"));
         recovery.backUpKeys();
         recovery.awaitCheck(database);
         killNodes();
@@ -87,8 +117,11 @@ final class TwoGroups implements AutoCloseable {
         return Objects.requireNonNull(dev, "dev");
     }
 
-    Path objects() {
-        return data.resolve("objects");
+    /** Returns the bucket, for reading. */
+    ObjectStore objects() {
+        ObjectStore stored = LocalObjectStore.forReading(data.resolve("objects"));
+        String keys = bucketKeys.get(EncryptedBucket.VARIABLE);
+        return keys == null ? stored : EncryptedStore.forReading(stored, new BucketKeyFile(Path.of(keys)));
     }
 
     List<Path> logs() {

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -122,6 +123,33 @@ class KubernetesTest {
                             .map(key -> key.split("/", 2)[0])
                             .toList());
         }
+    }
+
+    @Test
+    void onlyThePodsThatUseOrSaveTheBucketKeysGetThem() throws Exception {
+        String secret = "objectStorage.keySecret=bucket-secret";
+        String recovery = "recovery.existingSecret=keys,recovery.platformIsLost=true,recovery.mode=";
+        Set<String> nodes = Set.of("spg99-control", "spg99-compute", "spg99-pageserver");
+
+        assertEquals(Set.of(), withBucketKeys(workstation.render(BUCKET)));
+        assertEquals(nodes, withBucketKeys(workstation.render(BUCKET, secret, recovery + "check")));
+        assertEquals(
+                nodes.size() + 1,
+                withBucketKeys(workstation.render(BUCKET, secret, recovery + "recover"))
+                        .size());
+    }
+
+    private static Set<String> withBucketKeys(Map<String, JsonNode> objects) {
+        Set<String> names = new HashSet<>();
+        objects.forEach((key, object) -> {
+            boolean hasSecret = object.findValuesAsText("secretName").contains("bucket-secret");
+            assertEquals(hasSecret, object.findValuesAsText("mountPath").contains("/etc/spg99-keys"), key);
+            assertEquals(hasSecret, object.findValuesAsText("value").contains("/etc/spg99-keys/bucket.keys"), key);
+            if (hasSecret) {
+                names.add(object.at("/metadata/name").asText());
+            }
+        });
+        return names;
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.cluster.doctor;
 
+import io.spg99.storage.encryption.BucketKeyException;
 import io.spg99.storage.object.BucketProbe;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
@@ -41,7 +42,22 @@ record BucketCheck(Target target, boolean writes, Clock clock) implements Check 
         } catch (IOException e) {
             return List.of(problem(String.valueOf(e.getMessage()), "correct the setting"));
         }
-        return settings.isPresent() ? bucket(settings.get()) : List.of(directory());
+        List<Finding> findings = settings.isPresent() ? bucket(settings.get()) : List.of(directory());
+        return findings.getFirst().status() == Finding.Status.PROBLEM
+                ? findings
+                : Stream.concat(findings.stream(), keys().stream()).toList();
+    }
+
+    private Optional<Finding> keys() {
+        try {
+            return target.checkBucketKeys().map(key -> ok("new objects are encrypted with the bucket key " + key));
+        } catch (BucketKeyException e) {
+            return Optional.of(problem(e.reason(), e.fix()));
+        } catch (IOException e) {
+            return Optional.of(warning(
+                    "it is not known whether the objects are encrypted: " + e.getMessage(),
+                    "run the check as the user that runs SPG99"));
+        }
     }
 
     private List<Finding> bucket(S3Settings settings) {

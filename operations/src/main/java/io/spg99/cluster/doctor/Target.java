@@ -50,6 +50,16 @@ public interface Target {
     /** Returns empty if object storage is a directory. */
     Optional<S3Settings> bucket() throws IOException;
 
+    /**
+     * Compares the bucket keys of the settings with object storage, and writes nothing.
+     *
+     * @return the fingerprint of the key that encrypts new objects; empty if they are plain
+     * @throws io.spg99.storage.encryption.BucketKeyException if a start would fail for the keys
+     */
+    default Optional<String> checkBucketKeys() throws IOException {
+        return Optional.empty();
+    }
+
     /** Returns true if the directory {@code objects} is a link or a mount, which other machines can share. */
     boolean hasSharedObjects() throws IOException;
 

@@ -40,6 +40,7 @@ public final class ClusterHealth {
 
     private volatile List<Fault> imports = List.of();
     private volatile List<Fault> stalls = List.of();
+    private volatile List<String> savedBucketKeys = List.of();
     private volatile boolean catalogIsAway;
     private volatile Set<String> usedBuilds = Set.of();
     private volatile Instant startingUntil = Instant.MIN;
@@ -112,6 +113,15 @@ public final class ClusterHealth {
 
     boolean isStarting(Instant now) {
         return now.isBefore(startingUntil);
+    }
+
+    void onSavedBucketKeys(List<String> fingerprints) {
+        savedBucketKeys = fingerprints;
+    }
+
+    /** Returns the fingerprints of the bucket keys that any member reports as saved. */
+    public List<String> savedBucketKeys() {
+        return savedBucketKeys;
     }
 
     List<Fault> stallFaults() {

@@ -125,6 +125,10 @@ public final class HealthCollector {
         faults.addAll(ports.result().importFaults());
         faults.addAll(ports.result().stallFaults());
         ports.result().backupCopy().judge(diagnosis.backupCopy(), now).ifPresent(faults::add);
+        List<NodeReport> latest =
+                reports.values().stream().map(Received::report).toList();
+        ports.result().onSavedBucketKeys(BucketKeyFaults.saved(latest));
+        faults.addAll(BucketKeyFaults.find(latest));
         ClusterFigures figures = diagnosis.figures();
         faults.addAll(ZoneFaults.find(view.nodes(), figures.safekeepers()));
         RoomFaults room = state.room().next(view.nodes(), now);

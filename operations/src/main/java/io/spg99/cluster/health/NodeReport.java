@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
  * @param backupCopyAt when the last good copy of the bucket began that was made on this node; null if there is none
  * @param clockAheadSeconds see {@link ClusterClock#confirmedError}
+ * @param bucketKeys has no keys on a plain platform, and from a node of an earlier release
  */
 public record NodeReport(
         String name,
@@ -36,10 +37,45 @@ public record NodeReport(
         Set<String> builds,
         @Nullable Integer landlockAbi,
         @Nullable Instant backupCopyAt,
-        long clockAheadSeconds) {
+        long clockAheadSeconds,
+        Keys bucketKeys) {
 
     /** Further faults appear when the first ones are gone. */
     private static final int MOST_FAULTS = 40;
+
+    /** A report of a plain platform. */
+    public NodeReport(
+            String name,
+            long member,
+            Load load,
+            int databases,
+            Storage objectStorage,
+            List<Disk> disks,
+            List<CertificateFigures> certificates,
+            List<String> safekeepers,
+            Lag lag,
+            List<Fault> faults,
+            Set<String> builds,
+            @Nullable Integer landlockAbi,
+            @Nullable Instant backupCopyAt,
+            long clockAheadSeconds) {
+        this(
+                name,
+                member,
+                load,
+                databases,
+                objectStorage,
+                disks,
+                certificates,
+                safekeepers,
+                lag,
+                faults,
+                builds,
+                landlockAbi,
+                backupCopyAt,
+                clockAheadSeconds,
+                Keys.NONE);
+    }
 
     /** A report of a node whose clock is right. */
     public NodeReport(
@@ -76,6 +112,7 @@ public record NodeReport(
     public NodeReport {
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
         faults = MessageBounds.first(faults, MOST_FAULTS);
+        bucketKeys = Objects.requireNonNullElse(bucketKeys, Keys.NONE);
     }
 
     /** A report without the Landlock ABI and without a copy. */
@@ -173,6 +210,16 @@ public record NodeReport(
 
     /** The largest values among the databases that are awake on the node. */
     public record Lag(Map<String, Long> safekeeperBytes, long snapshotBytes, double archiveSeconds) {}
+
+    /**
+     * Fingerprints of bucket keys.
+     *
+     * @param held those with which the node uses object storage
+     * @param saved see {@code SavedKeysFile}
+     */
+    public record Keys(List<String> held, List<String> saved) {
+        static final Keys NONE = new Keys(List.of(), List.of());
+    }
 
     /** How object storage works for the node. */
     public enum Storage {

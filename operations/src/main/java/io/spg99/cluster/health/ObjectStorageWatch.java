@@ -1,8 +1,11 @@
 package io.spg99.cluster.health;
 
 import io.spg99.cluster.health.NodeReport.Storage;
+import io.spg99.storage.encryption.BucketKeyException;
+import io.spg99.storage.encryption.CheckedStore;
 import io.spg99.storage.object.BucketProbe;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -35,6 +38,7 @@ public final class ObjectStorageWatch {
 
     private final RequestOutcomes requests;
     private final Probe probe;
+    private final Supplier<Optional<CheckedStore>> store;
     private final long intervalNanos;
     private final LongSupplier nanoTime;
 
@@ -50,6 +54,17 @@ public final class ObjectStorageWatch {
     private boolean doubtsWrites;
 
     public ObjectStorageWatch(RequestOutcomes requests, Probe probe, Duration interval, LongSupplier nanoTime) {
+        this(requests, probe, interval, nanoTime, Optional::empty);
+    }
+
+    /** @param store returns the node's store once that is open, without blocking */
+    public ObjectStorageWatch(
+            RequestOutcomes requests,
+            Probe probe,
+            Duration interval,
+            LongSupplier nanoTime,
+            Supplier<Optional<CheckedStore>> store) {
+        this.store = store;
         this.requests = requests;
         this.probe = probe;
         this.intervalNanos = interval.toNanos();
@@ -57,6 +72,10 @@ public final class ObjectStorageWatch {
         // The requests of the node's start usually make the first probe unnecessary.
         this.decidedAt = nanoTime.getAsLong();
         this.probedAt = decidedAt - intervalNanos;
+    }
+
+    List<String> heldKeys() {
+        return store.get().map(CheckedStore::heldKeys).orElse(List.of());
     }
 
     State state() {
@@ -73,7 +92,11 @@ public final class ObjectStorageWatch {
         long now = nanoTime.getAsLong();
         RequestOutcomes.Counts counts = requests.counts();
         boolean suspect = before.fault().isPresent() || counts.failures() > seen.failures();
-        if (!suspect && counts.successes() > seen.successes()) {
+        Optional<BucketKeyException> refusal = store.get().flatMap(CheckedStore::refusal);
+        if (refusal.isPresent()) {
+            // Neither requests nor probes show this, because the server answers them.
+            decide(Storage.UNREADABLE, refusal.map(why -> new BucketProbe.Fault(why.reason(), why.fix())), counts);
+        } else if (!suspect && counts.successes() > seen.successes()) {
             decide(Storage.OK, Optional.empty(), counts);
         } else if (now - (suspect ? probedAt : decidedAt) >= intervalNanos) {
             doubtsWrites |= counts.failedWrites() > seen.failedWrites();

@@ -21,8 +21,9 @@ public final class ProblemHistory {
 
     public static final ProblemHistory EMPTY = new ProblemHistory(Map.of());
 
-    /** Faults of these kinds appear for a moment whenever a node starts, pauses or creates a database. */
-    private static final Set<Kind> TRANSIENT = Set.of(Kind.MEMBER, Kind.SAFEKEEPER, Kind.PAGESERVER, Kind.DRAIN);
+    /** Faults of these kinds appear for a moment whenever a node starts, pauses, creates a database or gets a key. */
+    private static final Set<Kind> TRANSIENT =
+            Set.of(Kind.MEMBER, Kind.SAFEKEEPER, Kind.PAGESERVER, Kind.DRAIN, Kind.BUCKET_KEY);
 
     /** How long such a fault must last to be a problem. */
     static final Duration GRACE = Duration.ofSeconds(4);

@@ -2,11 +2,13 @@ package io.spg99.cluster.health;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.files.LastCopyFile;
+import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.compute.disk.DiskShares;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,6 +99,8 @@ public final class SelfCheck implements AutoCloseable {
     private final AtomicInteger missed = new AtomicInteger();
     private final ScheduledExecutorService probing = thread("object-storage-probe");
 
+    private volatile Supplier<List<String>> savedElsewhere = List::of;
+
     public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters) {
         this(node, settings, meters, List::of);
     }
@@ -171,6 +175,15 @@ public final class SelfCheck implements AutoCloseable {
         };
     }
 
+    /**
+     * Makes the node note the bucket keys that others report as saved, so that they still count when that node is away.
+     *
+     * @param saved must not block
+     */
+    public void noteSavedKeys(Supplier<List<String>> saved) {
+        savedElsewhere = saved;
+    }
+
     /** Takes a control node's answer to a report that object storage fails here. */
     public void othersUseObjectStorage() {
         fitness.othersUseObjectStorage(SteadyClock.CLOCK.instant());
@@ -212,9 +225,21 @@ public final class SelfCheck implements AutoCloseable {
                 node.builds().get().map(PostgresBuilds::names).orElse(Set.of()),
                 gauges.landlockAbi(),
                 LastCopyFile.read(node.disks().data()).orElse(null),
-                ClusterClock.OF_PROCESS.confirmedError().plusMillis(500).toSeconds());
+                ClusterClock.OF_PROCESS.confirmedError().plusMillis(500).toSeconds(),
+                bucketKeys());
         gauges.show(report);
         return new Result(report, fitness.judge(disks, storage, SteadyClock.CLOCK.instant()));
+    }
+
+    private NodeReport.Keys bucketKeys() {
+        Path data = node.disks().data();
+        try {
+            SavedKeysFile.add(data, savedElsewhere.get());
+        } catch (IOException e) {
+            LOG.debug("cannot note which bucket keys are saved", e);
+        }
+        return new NodeReport.Keys(
+                node.objectStorage().map(ObjectStorageWatch::heldKeys).orElse(List.of()), SavedKeysFile.read(data));
     }
 
     /** Does not wait. A probe that is running ends within its time limit. */

@@ -1,10 +1,12 @@
 package io.spg99.cluster.recovery;
 
 import io.spg99.cluster.files.LastCopyFile;
+import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.UserError;
 import io.spg99.storage.backup.CopyPass;
 import io.spg99.storage.backup.CopyRecords;
 import io.spg99.storage.backup.CopyRefusedException;
+import io.spg99.storage.encryption.BucketKeyException;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -77,9 +79,11 @@ public record BackupCopy(
             }
             try (Site.Bucket copy = target.write();
                     TemporaryDirectory scratch = TemporaryDirectory.create()) {
-                return pass(source, copy.objects(), scratch, verifyWithin);
+                boolean passed = pass(source, copy.objects(), scratch, verifyWithin);
+                warnOfUnsavedKeys(copy.checkKeys(), bucket.checkKeys());
+                return passed;
             }
-        } catch (CopyRefusedException e) {
+        } catch (CopyRefusedException | BucketKeyException e) {
             throw new UserError("cannot copy %s to %s: %s".formatted(site.bucketName(), target.name(), e.getMessage()));
         }
     }
@@ -190,6 +194,16 @@ public record BackupCopy(
         say.accept(("The check passed: the platform can be recovered from the copy, with the commits up to %s UTC."
                         + " That needs the file of 'spg99 backup keys'.")
                 .formatted(Report.format(oldest)));
+    }
+
+    /** Health knows the keys of the platform, but not those that only the copy has. */
+    private void warnOfUnsavedKeys(List<String> ofCopy, List<String> ofSource) {
+        List<String> saved = SavedKeysFile.read(site.data());
+        ofCopy.stream()
+                .filter(key -> !ofSource.contains(key) && !saved.contains(key))
+                .forEach(key -> say.accept(("Warning: the copy needs the bucket key %s, and this machine has no record"
+                                + " that it is saved. Run 'spg99 backup keys' with the same spg99.backup.key-file.")
+                        .formatted(key)));
     }
 
     private void tellHealth(Instant oldest) {

@@ -1,6 +1,10 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.cluster.files.SavedKeysFile;
+import io.spg99.cluster.input.TextFile;
 import io.spg99.cluster.input.UserError;
+import io.spg99.storage.encryption.BucketKeyException;
+import io.spg99.storage.encryption.BucketKeys;
 import io.spg99.storage.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,6 +16,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** {@code spg99 backup keys}. It only reads the data directory, so the platform may be running. */
@@ -26,8 +32,12 @@ public final class KeyBackup {
     public static void write(Site site, Path file, Passphrase passphrase, boolean replace, Consumer<String> say)
             throws IOException {
         Path target = file.toAbsolutePath().normalize();
-        PlatformKeys keys = PlatformKeys.read(site.data(), site.bucketSettings());
+        PlatformKeys keys = PlatformKeys.read(site.data(), site.bucketSettings())
+                .with(
+                        site.keyFile().map(BucketKeyChanges::read),
+                        site.copyKeyFile().map(BucketKeyChanges::read));
         requireFree(target, replace);
+        Optional<String> warning = checkBucket(site, keys);
         String text = KeyFile.encrypt(keys, passphrase.choose(), KeyFile.Cost.DEFAULT, new SecureRandom());
         // The user may have taken a long time to type.
         requireFree(target, replace);
@@ -43,7 +53,40 @@ public final class KeyBackup {
                 "Wrote %s. Keep it and its passphrase away from the platform's machines and bucket.".formatted(file));
         say.accept("It stays valid until you rotate a key. To test it, run 'spg99 recover --check'.");
         say.accept("Keep an earlier key file until that check passes with this one, on the bucket and on each copy.");
-        warnIfNotEnough(site, keys, say);
+        tellHealth(site, keys.bucketKeyFingerprints(), say);
+        warning.ifPresent(say);
+    }
+
+    private static void tellHealth(Site site, List<String> saved, Consumer<String> say) {
+        if (saved.isEmpty()) {
+            return;
+        }
+        say.accept("It has these bucket keys: %s.".formatted(String.join(", ", saved)));
+        try {
+            SavedKeysFile.add(site.data(), saved);
+        } catch (IOException e) {
+            say.accept("Warning: health does not show that they are saved, because %s cannot be written: %s"
+                    .formatted(site.data().resolve(SavedKeysFile.NAME), e));
+        }
+    }
+
+    /**
+     * Writes a file of bucket keys from the saved keys.
+     *
+     * @param ofCopy those of the copy are wanted, and not those of the platform
+     * @throws UserError if the user must change something first
+     */
+    public static BucketKeys restoreBucketKeys(Path saved, Passphrase passphrase, boolean ofCopy, Path target)
+            throws IOException {
+        PlatformKeys keys =
+                KeyFile.parse(saved.toString(), TextFile.read("--keys", saved)).decrypt(passphrase.read());
+        BucketKeys wanted = (ofCopy ? keys.ofCopy().or(keys::ofBucket) : keys.ofBucket())
+                .orElseThrow(() -> new UserError(
+                        keys.keysets().isEmpty()
+                                ? "%s has no bucket keys, because its platform was plain".formatted(saved)
+                                : "%s has only the keys of a copy: add --copy".formatted(saved)));
+        BucketKeyChanges.create(target, wanted);
+        return wanted;
     }
 
     private static void requireFree(Path target, boolean replace) {
@@ -55,24 +98,30 @@ public final class KeyBackup {
         }
     }
 
-    /** The keys are right in any case, so none of these is a reason to write no file. */
-    private static void warnIfNotEnough(Site site, PlatformKeys keys, Consumer<String> say) {
+    /**
+     * Returns a warning, if there is one. The keys are right in those cases, so they are no reason to write no file.
+     *
+     * @throws UserError if the file would lack a key that the bucket needs
+     */
+    private static Optional<String> checkBucket(Site site, PlatformKeys keys) {
         if (site.hasOwnCatalog()) {
-            say.accept("Warning: " + Recovery.OWN_CATALOG + ".");
-            return;
+            return Optional.of("Warning: " + Recovery.OWN_CATALOG + ".");
         }
         if (!site.mayReachBucket()) {
-            say.accept("This node has no keys for %s, so the bucket was not checked.".formatted(site.bucketName()));
-            return;
+            return Optional.of(
+                    "This node has no keys for %s, so the bucket was not checked.".formatted(site.bucketName()));
         }
         try (Site.Bucket bucket = site.readBucket()) {
-            if (!site.recoveries(bucket.objects(), keys.platform()).exists()) {
-                say.accept(("Warning: %s does not have this platform, so the file does not say where the bucket is."
-                                + " Give the same --config and environment as the platform has.")
-                        .formatted(site.bucketName()));
-            }
+            return site.recoveries(bucket.objects(), keys.platform()).exists()
+                    ? Optional.empty()
+                    : Optional.of(("Warning: %s does not have this platform, so the file does not say where the bucket"
+                                    + " is. Give the same --config and environment as the platform has.")
+                            .formatted(site.bucketName()));
+        } catch (BucketKeyException e) {
+            throw new UserError("no file was written, because it could not open %s: %s"
+                    .formatted(site.bucketName(), e.getMessage()));
         } catch (IOException e) {
-            say.accept("Warning: %s cannot be read from here: %s".formatted(site.bucketName(), e.getMessage()));
+            return Optional.of("Warning: %s cannot be read from here: %s".formatted(site.bucketName(), e.getMessage()));
         }
     }
 }

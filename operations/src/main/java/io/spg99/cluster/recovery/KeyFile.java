@@ -36,7 +36,12 @@ final class KeyFile {
     private static final String END = "-----END SPG99 KEYS-----";
     private static final int LINE = 64;
 
-    private static final byte VERSION = 1;
+    /** An earlier release can read the file of a plain platform. */
+    private static final byte PLAIN_VERSION = 1;
+
+    /** The JSON also has bucket keys. */
+    private static final byte VERSION = 2;
+
     private static final int SALT_BYTES = 16;
     private static final int NONCE_BYTES = 12;
     private static final int KEY_BYTES = 32;
@@ -74,7 +79,7 @@ final class KeyFile {
         byte[] saltAndNonce = new byte[SALT_BYTES + NONCE_BYTES];
         random.nextBytes(saltAndNonce);
         byte[] header = ByteBuffer.allocate(HEADER_BYTES)
-                .put(VERSION)
+                .put(keys.keysets().isEmpty() ? PLAIN_VERSION : VERSION)
                 .putInt(cost.memoryKib())
                 .put((byte) cost.passes())
                 .put((byte) cost.lanes())
@@ -118,7 +123,7 @@ final class KeyFile {
         if (length < HEADER_BYTES + TAG_BYTES || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes)) {
             throw damaged(name, "its checksum does not match");
         }
-        if (bytes[0] != VERSION) {
+        if (bytes[0] != PLAIN_VERSION && bytes[0] != VERSION) {
             throw new UserError("%s was written by a newer version of SPG99 (format %d): use that version"
                     .formatted(name, Byte.toUnsignedInt(bytes[0])));
         }

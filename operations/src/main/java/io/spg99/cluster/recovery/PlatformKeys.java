@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.files.KeyPaths;
 import io.spg99.cluster.input.UserError;
@@ -9,6 +10,7 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.lifecycle.catalog.PlatformKeyRows;
+import io.spg99.storage.encryption.BucketKeys;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a platform needs that is not in its bucket. Every other file in {@code secrets/} and {@code pki/} is made again
@@ -31,8 +35,23 @@ import java.util.TreeMap;
  * @param apiKey the first API key's random bytes, in Base64
  * @param caCertificate in PEM, as is {@code caKey}
  * @param bucket the settings that named the bucket when the keys were saved; empty for a local directory
+ * @param bucketKeys the text of the {@link BucketKeys} that encrypt the bucket; null if it is plain
+ * @param copyKeys the same for the copy; null unless it has keys of its own
  */
-record PlatformKeys(String masterKey, String apiKey, String caCertificate, String caKey, Map<String, String> bucket) {
+@JsonInclude(JsonInclude.Include.NON_NULL)
+record PlatformKeys(
+        String masterKey,
+        String apiKey,
+        String caCertificate,
+        String caKey,
+        Map<String, String> bucket,
+        @Nullable String bucketKeys,
+        @Nullable String copyKeys) {
+
+    /** The keys of a plain platform. */
+    PlatformKeys(String masterKey, String apiKey, String caCertificate, String caKey, Map<String, String> bucket) {
+        this(masterKey, apiKey, caCertificate, caKey, bucket, null, null);
+    }
 
     PlatformKeys {
         bucket = Collections.unmodifiableMap(new TreeMap<>(bucket));
@@ -65,6 +84,39 @@ record PlatformKeys(String masterKey, String apiKey, String caCertificate, Strin
                 Files.readString(pki.resolve(PlatformPki.CA)),
                 Files.readString(pki.resolve(PlatformPki.CA_KEY)),
                 bucket);
+    }
+
+    PlatformKeys with(Optional<BucketKeys> ofBucket, Optional<BucketKeys> ofCopy) {
+        return new PlatformKeys(
+                masterKey,
+                apiKey,
+                caCertificate,
+                caKey,
+                bucket,
+                ofBucket.map(BucketKeys::secretText).orElse(null),
+                ofCopy.filter(keys -> !ofCopy.equals(ofBucket))
+                        .map(BucketKeys::secretText)
+                        .orElse(null));
+    }
+
+    Optional<BucketKeys> ofBucket() {
+        return Optional.ofNullable(bucketKeys).flatMap(BucketKeys::parse);
+    }
+
+    Optional<BucketKeys> ofCopy() {
+        return Optional.ofNullable(copyKeys).flatMap(BucketKeys::parse);
+    }
+
+    /** Returns the keys of the bucket, and then those of the copy. */
+    List<BucketKeys> keysets() {
+        return Stream.concat(ofBucket().stream(), ofCopy().stream()).toList();
+    }
+
+    List<String> bucketKeyFingerprints() {
+        return keysets().stream()
+                .flatMap(keys -> keys.fingerprints().stream())
+                .distinct()
+                .toList();
     }
 
     /** Returns the id under which the bucket has this platform's system database. */

@@ -1,6 +1,7 @@
 package io.spg99.cluster.recovery;
 
 import com.typesafe.config.ConfigUtil;
+import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.NodeAddresses;
 import io.spg99.cluster.input.TextFile;
 import io.spg99.cluster.input.UserError;
@@ -96,7 +97,7 @@ public final class Recovery {
 
     /** Returns true if a recovery would bring back all that the platform had, but for its last seconds. */
     public boolean check() throws IOException {
-        try (Site.Bucket bucket = openBucket();
+        try (Site.Bucket bucket = openBucket(findBucketKeys());
                 Workspace workspace = Workspace.open(site, bucket.objects())) {
             Report report = examine(bucket.objects(), workspace, CHECK_ROUNDS).report();
             say.accept(
@@ -116,8 +117,10 @@ public final class Recovery {
      */
     public boolean recover(boolean force, BooleanSupplier confirmed) throws IOException {
         site.node().ifPresent(Recovery::requireFirst);
-        try (Site.Bucket bucket = openBucket();
+        RecoveryKeys bucketKeys = findBucketKeys();
+        try (Site.Bucket bucket = openBucket(bucketKeys);
                 Site.Directory directory = site.lock()) {
+            bucketKeys.requireFittingSettings();
             requireUnused(site.data());
             if (!force) {
                 SignsOfLife.requireNoSeed(site);
@@ -144,7 +147,7 @@ public final class Recovery {
                     // The operator may have taken minutes, in which even an idle platform may have written.
                     SignsOfLife.requireQuiet(bucket.objects(), report, line -> {});
                 }
-                store(examined, workspace, directory, ofCopy);
+                store(examined, workspace, directory, bucketKeys, ofCopy);
                 sayNextSteps(report);
                 return report.count(Verdict.LOST) == 0;
             }
@@ -170,9 +173,21 @@ public final class Recovery {
         }
     }
 
+    private RecoveryKeys findBucketKeys() {
+        try {
+            return RecoveryKeys.find(site, keys, outdatedKeys);
+        } catch (IOException e) {
+            throw unreadable(e);
+        }
+    }
+
+    private UserError unreadable(IOException cause) {
+        return new UserError("cannot read %s: %s".formatted(site.bucketName(), cause.getMessage()));
+    }
+
     /** Opens the bucket for reading, and makes sure that it has this platform. */
-    private Site.Bucket openBucket() throws IOException {
-        Site.Bucket bucket = site.readBucket();
+    private Site.Bucket openBucket(RecoveryKeys bucketKeys) throws IOException {
+        Site.Bucket bucket = bucketKeys.readBucket();
         try {
             ObjectStore objects = bucket.objects();
             if (site.recoveries(objects, keys.platform()).exists()) {
@@ -185,7 +200,7 @@ public final class Recovery {
                     + whereItWas());
         } catch (IOException e) {
             bucket.close();
-            throw new UserError("cannot read %s: %s".formatted(site.bucketName(), e.getMessage()));
+            throw unreadable(e);
         } catch (RuntimeException e) {
             bucket.close();
             throw e;
@@ -308,15 +323,18 @@ public final class Recovery {
      * The keys come first, so that a start after an interruption cannot create another platform in this directory. The
      * number comes last, because a node refuses to start with one that the bucket does not have.
      */
-    private void store(Examined examined, Workspace workspace, Site.Directory directory, boolean ofCopy)
+    private void store(
+            Examined examined, Workspace workspace, Site.Directory directory, RecoveryKeys bucketKeys, boolean ofCopy)
             throws IOException {
         Survey survey = examined.report().survey();
         keys.restore(site.data());
         directory.prepare();
+        bucketKeys.restoreFile();
+        SavedKeysFile.add(site.data(), keys.bucketKeyFingerprints());
         if (!keys.differences(survey.keys()).isEmpty()) {
             Rotations.overruleCatalog(site.data());
         }
-        try (Site.Bucket bucket = site.writeBucket()) {
+        try (Site.Bucket bucket = bucketKeys.writeBucket()) {
             Recoveries system = site.recoveries(bucket.objects(), keys.platform());
             new CopyRecords(bucket.objects()).markRecovered(survey.number());
             examined.check().markDamageIn(bucket.objects());
@@ -346,6 +364,7 @@ public final class Recovery {
         if (site.node().isPresent()) {
             say.accept("Then add each other machine with an empty data directory: 'spg99 token create' here, and");
             say.accept("'spg99 join' and 'spg99 node' there. Databases answer once two Safekeepers run.");
+            site.keyFile().ifPresent(file -> say.accept("Copy %s to each of them first.".formatted(file)));
         }
         if (report.waiting() > 0) {
             say.accept("The databases marked WAITS (%d) refuse clients until you have done what their lines say."

@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import io.spg99.cluster.input.NodeAddresses;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.storage.encryption.CheckedStore;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.S3ObjectStore;
 import io.spg99.storage.postgres.OsUser;
@@ -12,6 +14,7 @@ import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -47,6 +50,17 @@ public interface Site {
     Bucket readBucket() throws IOException;
 
     Bucket writeBucket() throws IOException;
+
+    /** Like {@link #readBucket()}, with these keys instead of those of the settings. */
+    Bucket readBucket(Optional<KeySource> keys) throws IOException;
+
+    Bucket writeBucket(Optional<KeySource> keys) throws IOException;
+
+    /** Returns the file of bucket keys that the settings name for the platform. */
+    Optional<Path> keyFile();
+
+    /** Returns the file of bucket keys that the settings name for the copy, which may be the platform's. */
+    Optional<Path> copyKeyFile();
 
     Recoveries recoveries(ObjectStore bucket, TimelineId platform);
 
@@ -85,9 +99,16 @@ public interface Site {
 
         @Override
         public void close() {
-            if (objects instanceof S3ObjectStore s3) {
+            if (objects instanceof CheckedStore checked) {
+                checked.close();
+            } else if (objects instanceof S3ObjectStore s3) {
                 s3.close();
             }
+        }
+
+        /** See {@link CheckedStore#check}. */
+        List<String> checkKeys() throws IOException {
+            return objects instanceof CheckedStore checked ? checked.check() : List.of();
         }
     }
 }

@@ -9,7 +9,10 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.testing.rules.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -58,6 +61,19 @@ class KeyFileTest {
     }
 
     @Test
+    void versionTwoHasTheBucketKeys() throws IOException {
+        String golden = Files.readString(Path.of("src/test/resources/golden/saved-keys-2.txt"));
+
+        PlatformKeys read = KeyFile.parse("f", golden).decrypt(PASSPHRASE);
+
+        assertEquals(
+                List.of("0acc6926a25d88b3", "bf7eaad98d6fa107"),
+                read.ofBucket().orElseThrow().fingerprints());
+        assertEquals("8b9dc2b69de2e6a2", read.ofCopy().orElseThrow().primary());
+        assertEquals(golden, KeyFile.encrypt(read, PASSPHRASE, CHEAP, new Random(1)));
+    }
+
+    @Test
     void givenAFileThatWasPastedAndAPassphraseFromAnotherKeyboard_thenItOpens() throws IOException {
         String pasted = "Keys of production\r\n" + VERSION_1.replace("\n", "\r\n  ") + "Keep this safe.";
 
@@ -68,7 +84,7 @@ class KeyFileTest {
     void eachMistakeHasItsOwnMessage() {
         assertRefused(VERSION_1, "another one", "wrong passphrase");
         assertRefused("spg99.node.roles = []", PASSPHRASE, "not a key file");
-        assertRefused(forged(bytes -> bytes.put(0, (byte) 2)), PASSPHRASE, "newer version");
+        assertRefused(forged(bytes -> bytes.put(0, (byte) 3)), PASSPHRASE, "newer version");
         assertRefused(forged(bytes -> bytes.putInt(1, Integer.MAX_VALUE)), PASSPHRASE, "out of range");
         assertRefused(forged(bytes -> bytes.put(5, (byte) 255)), PASSPHRASE, "out of range");
         assertRefused(forged(bytes -> bytes.put(6, (byte) 0)), PASSPHRASE, "out of range");

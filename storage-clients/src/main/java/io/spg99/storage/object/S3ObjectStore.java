@@ -71,7 +71,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private static final long SLOWEST = 64 * 1024;
 
     /** One call reads or deletes with this many requests at once. */
-    static final int PARALLEL_REQUESTS = 32;
+    public static final int PARALLEL_REQUESTS = 32;
 
     /** One put sends this many parts at once. */
     private static final int PARALLEL_PARTS = 8;

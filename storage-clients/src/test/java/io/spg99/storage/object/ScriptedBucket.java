@@ -217,6 +217,7 @@ final class ScriptedBucket implements AutoCloseable {
         String[] ends = range.substring("bytes=".length()).split("-", -1);
         int first = Integer.parseInt(ends[0]);
         int last = ends[1].isEmpty() ? stored.content().length - 1 : Integer.parseInt(ends[1]);
+        last = Math.min(last, stored.content().length - 1);
         response.set("Content-Range", "bytes %d-%d/%d".formatted(first, last, stored.content().length));
         return new Answer(206, Arrays.copyOfRange(stored.content(), first, last + 1));
     }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.nodes.pageserver.integrity.Verifier;
+import io.spg99.storage.encryption.BucketKeys;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.IntegrityReport;
@@ -56,21 +58,28 @@ final class DamageRun implements AutoCloseable {
     private final Random random;
     private final RandomDamage damage;
     private final int comparedMoments;
-    private final TestTimelines timelines = TestTimelines.inTestData(new LineageChunking(3));
-    private final ObjectStore bucket = timelines.objects;
-    private final WalUploader uploader = timelines.uploader();
-    private final RedoWorker worker =
-            timelines.redoWorker(bucket).withPatches(() -> true).keepingFiles(1L << 30);
-    private final FirstBlocks blocks = new FirstBlocks(timelines.images.files(timelines.images.key()));
+    private final TestTimelines timelines;
+    private final ObjectStore bucket;
+    private final WalUploader uploader;
+    private final RedoWorker worker;
+    private final FirstBlocks blocks;
     private final List<ModelDatabase> databases = new ArrayList<>();
     private final Set<ModelDatabase> unrepaired = new HashSet<>();
-    private TestCopy copy = new TestCopy(timelines);
+    private TestCopy copy;
     private List<ModelDatabase> copied = List.of();
 
     /** @param comparedMoments how many earlier moments are read before and after each repair */
-    DamageRun(long seed, int comparedMoments) throws Exception {
+    DamageRun(long seed, int comparedMoments, boolean encrypted) throws Exception {
+        this.timelines = TestTimelines.inTestData(
+                new LineageChunking(3),
+                encrypted ? Optional.of(KeySource.of(BucketKeys.generate(), "the test")) : Optional.empty());
+        this.bucket = timelines.objects;
+        this.uploader = timelines.uploader();
+        this.worker = timelines.redoWorker(bucket).withPatches(() -> true).keepingFiles(1L << 30);
+        this.blocks = new FirstBlocks(timelines.images.files(timelines.images.key()));
+        this.copy = new TestCopy(timelines);
         this.random = new Random(seed);
-        this.damage = new RandomDamage(new Random(random.nextLong()));
+        this.damage = new RandomDamage(new Random(random.nextLong()), encrypted);
         this.comparedMoments = comparedMoments;
         create();
         take(Step.SLEEP, databases.getFirst());

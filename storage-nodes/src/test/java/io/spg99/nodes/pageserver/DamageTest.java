@@ -23,16 +23,25 @@ class DamageTest {
 
     @TestFactory
     Stream<DynamicTest> eachReadEqualsTheModelOrFails_andNoRepairOrPassLosesWhatCouldBeRead() {
+        return seeds(SEEDS, false);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> givenEncryptedBuckets_thenTheSameHolds() {
+        return seeds(Rounds.of(1, SEEDS), true);
+    }
+
+    private static Stream<DynamicTest> seeds(int count, boolean encrypted) {
         long first = Seed.get();
         Instant until = Instant.now().plus(Duration.ofMinutes(Long.getLong("spg99.damage.minutes", 0)));
         return Stream.iterate(
-                        first, seed -> seed < first + SEEDS || Instant.now().isBefore(until), seed -> seed + 1)
-                .map(seed -> DynamicTest.dynamicTest("seed " + seed, () -> run(seed)));
+                        first, seed -> seed < first + count || Instant.now().isBefore(until), seed -> seed + 1)
+                .map(seed -> DynamicTest.dynamicTest("seed " + seed, () -> run(seed, encrypted)));
     }
 
-    private static void run(long seed) throws Exception {
+    private static void run(long seed, boolean encrypted) throws Exception {
         // The first numbers of generators with similar seeds are similar.
-        try (DamageRun run = new DamageRun(new SplittableRandom(seed).nextLong(), Rounds.of(1, 4))) {
+        try (DamageRun run = new DamageRun(new SplittableRandom(seed).nextLong(), Rounds.of(1, 4), encrypted)) {
             for (int step = 1; step <= STEPS; step++) {
                 String place = "seed %d, step %d".formatted(seed, step);
                 try {

@@ -19,9 +19,12 @@ import java.util.TreeSet;
 final class RandomDamage {
 
     private final Random random;
+    private final boolean encrypted;
     private final Set<String> harmed = new HashSet<>();
 
-    RandomDamage(Random random) {
+    /** @param encrypted objects are also exchanged and reordered, which only encryption always detects */
+    RandomDamage(Random random, boolean encrypted) {
+        this.encrypted = encrypted;
         this.random = random;
     }
 
@@ -54,7 +57,11 @@ final class RandomDamage {
         harmed.addAll(chosen);
         List<String> done = new ArrayList<>();
         for (String key : chosen) {
-            done.add(harm(bucket.resolve(key)) + " " + key.replace("timelines/" + timeline, ""));
+            Path file = bucket.resolve(key);
+            done.add((encrypted && random.nextInt(3) == 0
+                            ? forge(file, bucket.resolve(some(all, 1).getFirst()))
+                            : harm(file))
+                    + " " + key.replace("timelines/" + timeline, ""));
         }
         // Without the summaries, a repair cannot repeat the steps that made the layers.
         if (random.nextInt(3) == 0) {
@@ -76,6 +83,19 @@ final class RandomDamage {
                 .flatMap(share ->
                         keys.stream().skip((long) (share * keys.size())).limit(1))
                 .toList();
+    }
+
+    private String forge(Path file, Path other) throws IOException {
+        if (random.nextBoolean() && Forgery.REORDERED.isPossible(file)) {
+            Forgery.REORDERED.apply(file, other);
+            return "reordered";
+        }
+        if (Files.exists(other) && !other.equals(file)) {
+            Forgery.SWAPPED.apply(file, other);
+            return "swapped";
+        }
+        Forgery.CUT.apply(file, other);
+        return "cut at a segment";
     }
 
     private String harm(Path file) throws IOException {

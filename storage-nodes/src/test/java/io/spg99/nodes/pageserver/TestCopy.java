@@ -5,7 +5,6 @@ import io.spg99.storage.backup.CopyPass;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.StoredTimeline;
-import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
@@ -29,7 +28,7 @@ final class TestCopy {
     TestCopy(TestTimelines timelines) throws IOException {
         this.timelines = timelines;
         this.directory = Files.createTempDirectory(timelines.root, "copy");
-        this.objects = new LocalObjectStore(directory);
+        this.objects = timelines.storeIn(directory);
         this.catalog = timelines.newBase();
     }
 

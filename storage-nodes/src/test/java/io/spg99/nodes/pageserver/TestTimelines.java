@@ -23,6 +23,8 @@ import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.nodes.pageserver.integrity.Inspector;
 import io.spg99.nodes.pageserver.integrity.RepairServers;
 import io.spg99.nodes.safekeeper.TestSafekeepers;
+import io.spg99.storage.encryption.EncryptedStore;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
@@ -95,7 +97,11 @@ final class TestTimelines implements AutoCloseable {
     final Path root;
     final OsUser user;
     final PostgresBinaries binaries;
-    final LocalObjectStore objects;
+    final ObjectStore objects;
+
+    /** Those of the bucket and of its copies; empty if they are plain. */
+    final Optional<KeySource> keys;
+
     final BaseImages images;
     final PostgresBuilds builds;
     final TestCa pki;
@@ -117,15 +123,20 @@ final class TestTimelines implements AutoCloseable {
     }
 
     static TestTimelines inTestData(LineageChunking chunking) throws Exception {
+        return inTestData(chunking, Optional.empty());
+    }
+
+    static TestTimelines inTestData(LineageChunking chunking, Optional<KeySource> keys) throws Exception {
         Path root = Files.createTempDirectory(Path.of(System.getProperty("spg99.test.data", "/tmp")), "spg99-pages-");
         return new TestTimelines(
                 Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x")),
                 TestServers.shared().binaries(),
-                chunking);
+                chunking,
+                keys);
     }
 
     private TestTimelines(Path root) throws Exception {
-        this(root, TestServers.shared().binaries(), LineageChunking.DEFAULT);
+        this(root, TestServers.shared().binaries(), LineageChunking.DEFAULT, Optional.empty());
     }
 
     /** The bundled build is the standard one, and each entry of {@code root/builds} is an added one. */
@@ -133,15 +144,18 @@ final class TestTimelines implements AutoCloseable {
         return new TestTimelines(
                 TestServers.reachableDirectory("spg99-pages-"),
                 TestServers.shared().binaries(PostgresMajor.BUNDLED),
-                LineageChunking.DEFAULT);
+                LineageChunking.DEFAULT,
+                Optional.empty());
     }
 
-    private TestTimelines(Path root, PostgresBinaries binaries, LineageChunking chunking) throws Exception {
+    private TestTimelines(Path root, PostgresBinaries binaries, LineageChunking chunking, Optional<KeySource> keys)
+            throws Exception {
+        this.keys = keys;
         this.chunking = chunking;
         this.root = root;
         user = TestServers.shared().user();
         this.binaries = binaries;
-        objects = new LocalObjectStore(root.resolve("objects"));
+        objects = storeIn(root.resolve("objects"));
         builds = new PostgresBuilds(
                 binaries,
                 () -> binaries,
@@ -155,6 +169,11 @@ final class TestTimelines implements AutoCloseable {
         pageserver = pki.issue("spg99-pageserver");
         safekeepers = new TestSafekeepers(
                 Files.createDirectory(root.resolve("safekeepers")), pki.issue(TlsIdentity.SAFEKEEPER), chunking);
+    }
+
+    ObjectStore storeIn(Path directory) throws IOException {
+        ObjectStore plain = new LocalObjectStore(directory);
+        return keys.isPresent() ? new EncryptedStore(plain, keys.get()) : plain;
     }
 
     /** For tests of what generations read through: without a C compiler there is no library for that. */

@@ -1,0 +1,186 @@
+package io.spg99.cluster.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.files.SavedKeysFile;
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.site.CopyTarget;
+import io.spg99.cluster.site.RecoverySite;
+import io.spg99.storage.encryption.BucketKeys;
+import io.spg99.storage.encryption.EncryptedStore;
+import io.spg99.storage.encryption.KeySource;
+import io.spg99.storage.object.LocalObjectStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code backup keys}, {@code backup copy} and {@code recover} do with bucket keys, without PostgreSQL. */
+class SavedBucketKeysTest {
+
+    private static final Passphrase GIVEN =
+            new Passphrase(Optional.empty(), Optional.of("correct horse"), Optional.empty());
+
+    private final BucketKeys first = BucketKeys.generate();
+    private final BucketKeys both = first.withNewKey();
+    private final String second = both.fingerprints().getLast();
+    private final List<String> said = new ArrayList<>();
+
+    @TempDir
+    private Path directory;
+
+    private Path data;
+    private Path keyFile;
+    private PlatformKeys plain;
+
+    @BeforeEach
+    void makePlatform() throws IOException {
+        data = directory.resolve("data");
+        keyFile = directory.resolve("bucket.keys");
+        try (DataDirectory platform = DataDirectory.open(DataDirectory.lock(data), false)) {
+            platform.secret(DataDirectory.MASTER_KEY, 32);
+            platform.apiKey();
+            PlatformPki.open(platform.pki(), Clock.systemUTC());
+        }
+        plain = PlatformKeys.read(data, Map.of());
+    }
+
+    private Site site(String settings) throws IOException {
+        return RecoverySite.of(
+                Optional.of(data), Optional.of(Files.writeString(directory.resolve("dev.conf"), settings)));
+    }
+
+    private Site withKeyFile(String more) throws IOException {
+        return site("spg99.object-storage.key-file = \"%s\"\n%s".formatted(keyFile, more));
+    }
+
+    private void write(BucketKeys keys, String name) throws IOException {
+        new EncryptedStore(new LocalObjectStore(data.resolve("objects")), KeySource.of(keys, "the test"))
+                .putIfAbsent("system/" + plain.platform() + "/" + name, new byte[0]);
+    }
+
+    private PlatformKeys saved(BucketKeys keys) {
+        return plain.with(Optional.of(keys), Optional.empty());
+    }
+
+    private static void assertRefused(String hint, Executable call) {
+        String message = assertThrows(UserError.class, call).toString();
+        assertTrue(message.contains(hint), message);
+    }
+
+    @Test
+    void theKeysOfTheBucketAndOfTheCopyAreSaved_andCanBeWrittenAgain() throws IOException {
+        write(first, "begin");
+        BucketKeyChanges.create(keyFile, both);
+        BucketKeys ofCopy = BucketKeys.generate();
+        BucketKeyChanges.create(directory.resolve("copy.keys"), ofCopy);
+        Path file = directory.resolve("platform.keys");
+
+        KeyBackup.write(
+                withKeyFile("spg99.backup.key-file = \"%s\"".formatted(directory.resolve("copy.keys"))),
+                file,
+                GIVEN,
+                false,
+                said::add);
+
+        assertEquals(List.of(first.primary(), second, ofCopy.primary()), SavedKeysFile.read(data));
+        KeyBackup.restoreBucketKeys(file, GIVEN, false, directory.resolve("one"));
+        KeyBackup.restoreBucketKeys(file, GIVEN, true, directory.resolve("other"));
+        assertEquals(both, BucketKeyChanges.read(directory.resolve("one")));
+        assertEquals(ofCopy, BucketKeyChanges.read(directory.resolve("other")));
+        assertRefused("exists", () -> BucketKeyChanges.create(keyFile, first));
+    }
+
+    @Test
+    void givenKeysThatDoNotOpenTheBucket_thenNoFileIsSaved() throws IOException {
+        write(both.using(second), "begin");
+        Path file = directory.resolve("platform.keys");
+
+        assertRefused("no keys are given", () -> KeyBackup.write(site(""), file, GIVEN, false, said::add));
+        assertRefused("does not exist", () -> KeyBackup.write(withKeyFile(""), file, GIVEN, false, said::add));
+        BucketKeyChanges.create(keyFile, first);
+        assertRefused(second, () -> KeyBackup.write(withKeyFile(""), file, GIVEN, false, said::add));
+
+        assertFalse(Files.exists(file));
+        assertEquals(List.of(), SavedKeysFile.read(data));
+    }
+
+    @Test
+    void givenSavedKeysThatLackAKey_thenTheNodesFileHelpsOnlyOnRequest() throws IOException {
+        write(both.using(second), "begin");
+        BucketKeyChanges.create(keyFile, both);
+
+        assertRefused("has no bucket keys. Nothing is damaged", () -> RecoveryKeys.find(withKeyFile(""), plain, false));
+        assertRefused(second, () -> RecoveryKeys.find(withKeyFile(""), saved(first), false));
+        assertEquals(
+                Optional.of(both.using(second)),
+                RecoveryKeys.find(withKeyFile(""), saved(first), true).keys());
+    }
+
+    @Test
+    void givenKeysThatWereSavedBeforeTheirUse_thenARecoveryWritesTheFileWithTheNewKeyInUse() throws IOException {
+        write(first, "begin");
+        assertEquals(
+                Optional.of(both),
+                RecoveryKeys.find(site(""), saved(both), false).keys());
+        write(both.using(second), "created");
+
+        assertRefused(
+                "set spg99.object-storage.key-file",
+                RecoveryKeys.find(site(""), saved(both), false)::requireFittingSettings);
+        RecoveryKeys found = RecoveryKeys.find(withKeyFile(""), saved(both), false);
+        BucketKeyChanges.create(keyFile, first);
+        assertRefused("lacks the bucket key " + second, found::requireFittingSettings);
+        Files.delete(keyFile);
+        found.requireFittingSettings();
+        found.restoreFile();
+
+        assertEquals(both.using(second), BucketKeyChanges.read(keyFile));
+    }
+
+    @Test
+    void givenAPlainCopyOfAnEncryptedPlatform_thenItIsRecoveredOnlyWithoutTheSetting() throws IOException {
+        new LocalObjectStore(data.resolve("objects")).putIfAbsent("system/" + plain.platform() + "/begin", new byte[0]);
+
+        RecoveryKeys.find(site(""), saved(first), false).requireFittingSettings();
+        assertRefused(
+                "is not encrypted", RecoveryKeys.find(withKeyFile(""), saved(first), false)::requireFittingSettings);
+    }
+
+    @Test
+    void aCopyHasTheKeysOfItsSource_orItsOwn_orNone() throws IOException {
+        BucketKeyChanges.create(keyFile, first);
+        BucketKeys own = BucketKeys.generate();
+        BucketKeyChanges.create(directory.resolve("copy.keys"), own);
+        String setting = "spg99.backup.key-file = \"%s\"".formatted(directory.resolve("copy.keys"));
+
+        assertEquals(List.of(first.primary()), keysOfCopy(withKeyFile(""), "same"));
+        assertEquals(List.of(own.primary()), keysOfCopy(withKeyFile(setting), "own"));
+        assertEquals(List.of(own.primary()), keysOfCopy(site(setting), "of-plain"));
+        assertEquals(List.of(), keysOfCopy(withKeyFile("spg99.backup.key-file = none"), "plain"));
+        String refusal = assertThrows(IOException.class, () -> keysOfCopy(site(""), "own"))
+                .toString();
+        assertTrue(refusal.contains("set spg99.backup.key-file"), refusal);
+    }
+
+    private List<String> keysOfCopy(Site site, String name) throws IOException {
+        try (Site.Bucket copy =
+                CopyTarget.of(site, directory.resolve(name).toString()).write()) {
+            copy.objects().putIfAbsent("backup/platform/a", new byte[0]);
+            return copy.checkKeys();
+        }
+    }
+}

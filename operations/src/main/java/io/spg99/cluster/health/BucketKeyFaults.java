@@ -1,0 +1,60 @@
+package io.spg99.cluster.health;
+
+import io.spg99.lifecycle.http.Health.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** Finds the bucket keys that are not saved, or that only some nodes have. A plain platform has no keys. */
+final class BucketKeyFaults {
+
+    private BucketKeyFaults() {}
+
+    static List<String> saved(List<NodeReport> reports) {
+        return all(reports, NodeReport.Keys::saved);
+    }
+
+    static List<Fault> find(List<NodeReport> reports) {
+        List<String> held = all(reports, NodeReport.Keys::held);
+        List<Fault> faults = new ArrayList<>();
+        List<String> unsaved = without(held, saved(reports));
+        if (!unsaved.isEmpty()) {
+            faults.add(new Fault(
+                    Kind.BUCKET_KEY,
+                    null,
+                    "",
+                    "the bucket key %s is not saved, and its loss would lose all databases".formatted(names(unsaved)),
+                    "run 'spg99 backup keys' on a control node that has the key, and keep the file elsewhere"));
+        }
+        for (NodeReport report : reports) {
+            List<String> lacking = without(held, report.bucketKeys().held());
+            // A node without any key does not use the bucket, or reports that it cannot.
+            if (!lacking.isEmpty() && !report.bucketKeys().held().isEmpty()) {
+                faults.add(new Fault(
+                        Kind.BUCKET_KEY,
+                        report.name(),
+                        "",
+                        "node %s lacks the bucket key %s, which another node has"
+                                .formatted(report.name(), names(lacking)),
+                        "copy the newest file of bucket keys to it before you run 'spg99 bucket-key use'"));
+            }
+        }
+        return faults;
+    }
+
+    private static List<String> all(List<NodeReport> reports, Function<NodeReport.Keys, List<String>> part) {
+        return reports.stream()
+                .flatMap(report -> part.apply(report.bucketKeys()).stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static List<String> without(List<String> keys, List<String> others) {
+        return keys.stream().filter(key -> !others.contains(key)).toList();
+    }
+
+    private static String names(List<String> keys) {
+        return String.join(" and ", keys);
+    }
+}

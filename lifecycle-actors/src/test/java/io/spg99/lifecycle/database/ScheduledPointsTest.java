@@ -358,6 +358,20 @@ class ScheduledPointsTest {
     }
 
     @Test
+    void ifAUserLetsTheNewestPointExpire_theLaterPeriodsGetAnother() {
+        ScheduledDatabase database = afterDays("monthly=12", 9);
+        database.passTo(evening(10));
+
+        database.ask(new PointRequest.SetExpiry("end-of-2026-11-30", Optional.of(evening(45))));
+        database.passTo(evening(50));
+
+        assertEquals(List.of("day 8"), rows(database));
+        assertEquals(
+                List.of(new Periods("month", "2026-12", "2026-12")),
+                database.points().getFirst().standsFor());
+    }
+
+    @Test
     void ifAUserDeletesTheNewestPoint_theNextMidnightGetsAnother() {
         ScheduledDatabase database = afterDays("daily=7", 1);
         database.passTo(evening(3));

@@ -19,6 +19,7 @@ import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +89,7 @@ final class RestorePoints {
                         replyTo,
                         point -> point.followsSchedule() && database.timelines().hasMostPoints()
                                 ? reply(replyTo, new HistoryReply.Conflict(FULL))
-                                : change(point.expiring(set.expiresAt()), replyTo));
+                                : change(expiring(database, point, set.expiresAt()), replyTo));
             case PointRequest.Delete delete ->
                 withPoint(
                         database,
@@ -124,6 +125,13 @@ final class RestorePoints {
                 "a restore point's expiry was changed",
                 state -> answer(state, List.of(changed), replyTo),
                 new RestorePointSet(changed, actor.now()));
+    }
+
+    /** A point that expires cannot stand for the periods that end later, so the schedule must make another one. */
+    private RestorePoint expiring(Existing database, RestorePoint point, Optional<Instant> time) {
+        boolean closes =
+                time.isPresent() && database.timelines().newestScheduled().equals(Optional.of(point));
+        return (closes ? point.closed(database.duePoint(), actor.now()) : point).expiring(time);
     }
 
     private Step.Go delete(Existing database, RestorePoint point, ActorRef<HistoryReply> replyTo) {

@@ -289,6 +289,20 @@ class ScheduledPointsTest {
     }
 
     @Test
+    void afterALongStop_oneFailedAttemptDoesNotGiveUpTheHistory() {
+        ScheduledDatabase database = new ScheduledDatabase(KIT, "daily=30");
+        database.use(MONDAY.plusSeconds(2), Map.of(MONDAY.minusSeconds(1), "before", MONDAY.plusSeconds(1), "after"));
+        database.jumpTo(evening(9));
+        database.bucket.sealsFail = true;
+        database.reconcile();
+
+        database.bucket.sealsFail = false;
+        database.world.timePasses(Duration.ofSeconds(31));
+
+        assertEquals(List.of("before", "after"), rows(database));
+    }
+
+    @Test
     void byTheClustersTime_aMachineWhoseClockIsAheadDeletesNothing() {
         ScheduledDatabase database = afterDays("daily=3", 3);
         Instant right = database.now();

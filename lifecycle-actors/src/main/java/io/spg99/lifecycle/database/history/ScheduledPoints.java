@@ -41,6 +41,9 @@ final class ScheduledPoints {
     private static final Duration SHORTEST_PAUSE = Duration.ofSeconds(30);
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
 
+    /** Attempts must fail for this long before the history that they need is given up. */
+    private static final Duration SHORTEST_FAILING = Duration.ofDays(1);
+
     /** A comparison holds only while the same point is due, and the same point is the newest. */
     private record Comparison(Wanted wanted, Optional<DuePoint> due, Optional<String> newest) {
 
@@ -72,6 +75,7 @@ final class ScheduledPoints {
     private Optional<HistoryEvent.ScheduledSealEnded> ended = Optional.empty();
 
     private int failures;
+    private Instant firstFailureAt = Instant.EPOCH;
 
     /** The last moment whose seal was refused. */
     private Instant refused = Instant.MIN;
@@ -88,7 +92,17 @@ final class ScheduledPoints {
     }
 
     boolean holdsHistory(Existing database) {
-        return new PointPlan(database).holdsHistory(actor.now(), failures > 0);
+        return new PointPlan(database).holdsHistory(actor.now(), keepsFailing(database));
+    }
+
+    /** The first attempts after a long stop may fail too. A point that is not sealed tells the time across restarts. */
+    private boolean keepsFailing(Existing database) {
+        Instant since = database.timelines()
+                .unsealedScheduled()
+                .map(RestorePoint::createdAt)
+                .filter(firstFailureAt::isAfter)
+                .orElse(firstFailureAt);
+        return failures > 0 && since.plus(SHORTEST_FAILING).isBefore(actor.now());
     }
 
     /**
@@ -300,7 +314,9 @@ final class ScheduledPoints {
 
     private void fail(String reason) {
         comparison = Optional.empty();
-        failures++;
+        if (failures++ == 0) {
+            firstFailureAt = actor.now();
+        }
         actor.log().warn("cannot create a scheduled restore point, will retry: tries={} reason={}", failures, reason);
         pause();
     }

@@ -79,7 +79,7 @@ public record PointPlan(Existing database) {
     /**
      * Returns true if no history may be deleted, because the point that is due may need it.
      *
-     * @param failing the last attempt to make that point has failed
+     * @param failing the attempts to make that point have failed for a long time
      */
     public boolean holdsHistory(Instant now, boolean failing) {
         return dueAt().filter(due -> {

@@ -238,6 +238,20 @@ class ScheduledPointsTest {
     }
 
     @Test
+    void whileAttemptsFail_theActorStaysInMemory_soItsPausesGrow() {
+        ScheduledDatabase database = new ScheduledDatabase(KIT, "daily=7");
+        database.bucket.sealsFail = true;
+        database.use(evening(0), Map.of(MONDAY.minusSeconds(1), "before"));
+
+        for (int minute = 0; minute < 12; minute++) {
+            database.world.timePasses(Duration.ofMinutes(1));
+            database.world.awaitIdle();
+        }
+
+        database.world.shard.expectNoMessage(Duration.ZERO);
+    }
+
+    @Test
     void givenNoRetention_thenThePointIsOfThePresentAndSaysSo_unlessTheDatabaseHasSleptSinceMidnight() {
         ScheduledDatabase database = new ScheduledDatabase(KIT, "daily=7");
         database.set(HISTORY_RETENTION, "0");

@@ -37,6 +37,8 @@ public record Passivation(
         }
         boolean stays = pools.mayBeInUse(inspected.activity())
                 || database.timelines().restoring().isPresent()
+                // The pauses between the attempts to make a scheduled point are only in memory.
+                || actor.timers().isActive(Timer.SCHEDULE_PAUSE)
                 || storage.lacksLastSnapshot(database);
         return Step.act(stays ? this::schedule : this::passivate);
     }

@@ -119,6 +119,16 @@ class SavedBucketKeysTest {
     }
 
     @Test
+    void givenABucketThatCannotBeChecked_thenAnEncryptedPlatformIsNotSavedWithoutItsBucketKeys() throws IOException {
+        SavedKeysFile.add(data, first.fingerprints());
+        Path file = directory.resolve("platform.keys");
+
+        assertRefused(first.primary(), () -> KeyBackup.write(site(""), file, GIVEN, false, said::add));
+
+        assertFalse(Files.exists(file));
+    }
+
+    @Test
     void givenSavedKeysThatLackAKey_thenTheNodesFileHelpsOnlyOnRequest() throws IOException {
         write(both.using(second), "begin");
         BucketKeyChanges.create(keyFile, both);

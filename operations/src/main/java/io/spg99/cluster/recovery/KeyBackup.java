@@ -38,6 +38,9 @@ public final class KeyBackup {
                         site.copyKeyFile().map(BucketKeyChanges::read));
         requireFree(target, replace);
         Optional<String> warning = checkBucket(site, keys);
+        if (warning.isPresent()) {
+            requireKeysAsBefore(site, keys);
+        }
         String text = KeyFile.encrypt(keys, passphrase.choose(), KeyFile.Cost.DEFAULT, new SecureRandom());
         // The user may have taken a long time to type.
         requireFree(target, replace);
@@ -55,6 +58,17 @@ public final class KeyBackup {
         say.accept("Keep an earlier key file until that check passes with this one, on the bucket and on each copy.");
         tellHealth(site, keys.bucketKeyFingerprints(), say);
         warning.ifPresent(say);
+    }
+
+    /** Without the bucket, only an earlier file shows that the platform has bucket keys. */
+    private static void requireKeysAsBefore(Site site, PlatformKeys keys) {
+        List<String> earlier = SavedKeysFile.read(site.data());
+        if (keys.keysets().isEmpty() && !earlier.isEmpty()) {
+            throw new UserError(("no file was written, because it would lack the bucket keys that were saved before"
+                            + " (%s): give the same --config and environment as the platform has. If it no longer uses"
+                            + " these keys, delete %s")
+                    .formatted(String.join(", ", earlier), site.data().resolve(SavedKeysFile.NAME)));
+        }
     }
 
     private static void tellHealth(Site site, List<String> saved, Consumer<String> say) {

@@ -50,12 +50,23 @@ class BranchKeyIT {
             "deleteDatabase",
             "restoreDatabase",
             "diffSchemas",
+            "createLogin",
+            "listLogins",
+            "revokeLogin",
             "getDatabaseCredentials",
             "rotateDatabaseCredentials");
 
     /** These need no key, so a key adds nothing to them. A new one has to be checked by hand. */
     private static final Set<String> OPEN = Set.of(
-            "getHealth", "getDescription", "getMetrics", "getCaCertificate", "recoverKey", "joinNode", "runSqlAsUser");
+            "getHealth",
+            "getDescription",
+            "getMetrics",
+            "getCaCertificate",
+            "recoverKey",
+            "joinNode",
+            "runSqlAsUser",
+            "listSignInProviders",
+            "signIn");
 
     private static final String FROM_MAIN = "{'from':{'database':'main'}}";
     private static final String RESET = "{'from':{}}";

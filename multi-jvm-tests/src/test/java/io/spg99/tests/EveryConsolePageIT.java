@@ -143,6 +143,24 @@ class EveryConsolePageIT {
         assertEquals(Set.of(), linked, "add these pages to PAGES");
     }
 
+    /** The platform counts usage only once a minute, so the browser adds the row to its answer. */
+    @Test
+    void theUsageOfADatabaseWithTheLongestNameFitsAPhone() {
+        browser.run("""
+                const ask = window.fetch;
+                window.fetch = async (address, options) => {
+                  const answer = await ask(address, options);
+                  if (!String(address).includes('/usage')) return answer;
+                  const usage = await answer.json();
+                  usage.databases.push({tenant: 'demo', name: 'w'.repeat(63), cu_hours: 1234, storage_bytes: 5e9, history_bytes: 1e9, egress_bytes: 1e9});
+                  return Response.json(usage);
+                }""");
+        open("#/usage");
+        browser.see(".usage .name", "wwww");
+
+        checks.widthsInRussian("#/usage");
+    }
+
     @Test
     void theCommonDialogsAndTheLoginWorkForEverybody() {
         checkDialog("Create database");

@@ -170,7 +170,7 @@ class EveryConsolePageIT {
         checkDialog("Switch branch");
 
         browser.click("button", "Log out");
-        browser.see("input[name=key]", "");
+        browser.see(".login input[name=key]", "");
         assertEquals("Log in · SPG99", browser.run("return document.title").asText());
         checks.keyboard("the login");
         checks.looks("the login");
@@ -187,7 +187,7 @@ class EveryConsolePageIT {
         assertFalse(browser.shows("input[name=person]", ""));
 
         browser.click("button", "Log out");
-        browser.see("input[name=key]", "");
+        browser.see(".login input[name=key]", "");
         assertEquals(
                 "Log in",
                 browser.run("return [...document.querySelectorAll('button')].map(one => one.textContent).join()")

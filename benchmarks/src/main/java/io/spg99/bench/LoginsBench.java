@@ -49,9 +49,7 @@ final class LoginsBench extends Benchmark {
     void measure(Path directory) throws Exception {
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"))) {
             String path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
-            if (dev.api().call("PATCH", path, "{\"autoscale\":false}").status() != 200) {
-                throw new IllegalStateException("cannot turn autoscaling off");
-            }
+            new PlatformParent(dev, dev.get("database"), 0).change("{\"autoscale\": false}");
             PgBench tenant = new PgBench("tenant", CommitBench.gateway(dev));
             tenant.fill(1);
             List<JsonNode> compared = List.of(create(dev, path, "owner", "1d"), create(dev, path, "read", "1d"));

@@ -50,10 +50,7 @@ final class RolesBench extends Benchmark {
     @Override
     void measure(Path directory) throws Exception {
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"))) {
-            String path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
-            if (dev.api().call("PATCH", path, "{\"autoscale\":false}").status() != 200) {
-                throw new IllegalStateException("cannot turn autoscaling off");
-            }
+            new PlatformParent(dev, dev.get("database"), 0).change("{\"autoscale\": false}");
             PgBench owner = new PgBench("owner", CommitBench.gateway(dev));
             owner.fill(scale);
             List<PgBench> alone = Collections.nCopies(ROLES, owner);

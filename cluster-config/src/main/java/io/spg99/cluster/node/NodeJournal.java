@@ -8,6 +8,7 @@ import io.spg99.cluster.system.SystemWriter;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.storage.agent.AgentSession;
@@ -101,9 +102,20 @@ final class NodeJournal {
             catalog.refuseOlderPrograms().toCompletableFuture().join();
         }
         if (ObjectStorage.keyFile(node.config()).isPresent() && node.settings().has(Role.COMPUTE)) {
-            // Only a node that uses the store has shown that the setting is right. PageserverGate asks after this.
-            catalog.require(Feature.ENCRYPTION.format()).toCompletableFuture().join();
+            recordEncryption(node, catalog);
         }
         return catalog;
+    }
+
+    /** The first attempt ends before {@link PageserverGate} asks the catalog. */
+    private static void recordEncryption(NodeContext node, Catalog catalog) {
+        Format format = Feature.ENCRYPTION.format();
+        if (catalog.requires(format).toCompletableFuture().join()) {
+            return;
+        }
+        EncryptionRecord record =
+                new EncryptionRecord(node.resources().storage().objects(), () -> catalog.require(format));
+        record.attempt();
+        node.repeat(EncryptionRecord.RETRY, record::attempt);
     }
 }

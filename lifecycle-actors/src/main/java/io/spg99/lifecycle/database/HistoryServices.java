@@ -2,7 +2,9 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.storage.history.TimelineHistories;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.SafekeeperGroup;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -15,6 +17,7 @@ import java.util.function.Supplier;
  * @param lags shows how far snapshots and the archive are behind
  * @param isRunning tells whether this node has heard from a Safekeeper of a group lately
  * @param routineCommits is present only for the system database
+ * @param clockJump see {@link ClusterClock#recentJump}
  */
 public record HistoryServices(
         TimelineHistories timelines,
@@ -23,7 +26,28 @@ public record HistoryServices(
         StorageLags lags,
         Predicate<SafekeeperGroup> isRunning,
         DeletionPolicy deletions,
-        Optional<RoutineCommits> routineCommits) {
+        Optional<RoutineCommits> routineCommits,
+        Supplier<Duration> clockJump) {
+
+    /** With the clock of this process. */
+    public HistoryServices(
+            TimelineHistories timelines,
+            int recovery,
+            Supplier<Optional<String>> whyNoSeals,
+            StorageLags lags,
+            Predicate<SafekeeperGroup> isRunning,
+            DeletionPolicy deletions,
+            Optional<RoutineCommits> routineCommits) {
+        this(
+                timelines,
+                recovery,
+                whyNoSeals,
+                lags,
+                isRunning,
+                deletions,
+                routineCommits,
+                ClusterClock.OF_PROCESS::recentJump);
+    }
 
     /** For the databases of tenants. */
     public HistoryServices(
@@ -58,11 +82,16 @@ public record HistoryServices(
     }
 
     public HistoryServices with(DeletionPolicy policy) {
-        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, policy, routineCommits);
+        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, policy, routineCommits, clockJump);
     }
 
     public HistoryServices withRoutine(RoutineCommits commits) {
-        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, deletions, Optional.of(commits));
+        return new HistoryServices(
+                timelines, recovery, whyNoSeals, lags, isRunning, deletions, Optional.of(commits), clockJump);
+    }
+
+    HistoryServices withClockJump(Supplier<Duration> jump) {
+        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, deletions, routineCommits, jump);
     }
 
     /** Returns services that refuse every request, as if no Pageserver could ever be reached. */

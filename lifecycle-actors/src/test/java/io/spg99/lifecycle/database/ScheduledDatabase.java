@@ -53,6 +53,9 @@ final class ScheduledDatabase {
     final ModelBucket bucket = new ModelBucket();
     final World world;
 
+    /** The part of the clock's time that the node has noticed as a jump. */
+    volatile Duration clockJump = Duration.ZERO;
+
     private final TestProbe<HistoryReply> answers;
     private Tunables tunables = Samples.TUNABLES;
     private TimelineBase base = Samples.BASE;
@@ -66,7 +69,7 @@ final class ScheduledDatabase {
     /** @param parent present for a branch */
     ScheduledDatabase(ActorTestKit kit, String schedule, Optional<Source> parent) {
         answers = kit.createTestProbe();
-        world = new World(kit, new HistoryServices(bucket, 0, Optional::empty));
+        world = new World(kit, new HistoryServices(bucket, 0, Optional::empty).withClockJump(() -> clockJump));
         world.deletesTimelines.set(true);
         bucket.clock = world.clock;
         bucket.isDeleted = world.store.deletedTimelines::contains;

@@ -330,6 +330,22 @@ class ScheduledPointsTest {
     }
 
     @Test
+    void afterTheClockOfASingleNodeHasJumpedAhead_aPointIsDeletedOnlyAtItsRealTime() {
+        ScheduledDatabase database = afterDays("daily=3", 3);
+        database.clockJump = Duration.ofDays(400);
+
+        database.jumpTo(evening(402));
+        database.reconcile();
+        assertEquals(List.of("day 0", "day 1", "day 2"), rows(database));
+        database.passTo(evening(403));
+        assertEquals(List.of("day 1", "day 2"), rows(database));
+
+        database.clockJump = Duration.ZERO;
+        database.reconcile();
+        assertEquals(List.of("day 2"), rows(database));
+    }
+
+    @Test
     void afterAClockWasSetBack_theScheduleGoesOn_andDeletesNothingEarly() {
         ScheduledDatabase database = afterDays("daily=3,monthly=24", 10);
         database.jumpTo(evening(60));

@@ -133,8 +133,15 @@ final class ScheduledPoints {
     private Optional<Step.Go> delete(Existing database) {
         PointPlan plan = new PointPlan(database);
         return plan.nextToDelete()
-                .filter(point -> !plan.deletionAt(point).orElseThrow().isAfter(actor.now()))
+                .filter(point -> hasPassed(plan.deletionAt(point).orElseThrow()))
                 .map(point -> remove(point, "is no longer kept by the schedule"));
+    }
+
+    /** The clock is read first, so that a jump between the two calls deletes nothing. */
+    private boolean hasPassed(Instant time) {
+        Instant now = actor.now();
+        return !time.isAfter(
+                now.minus(actor.services().historyServices().clockJump().get()));
     }
 
     private Step.Go remove(RestorePoint point, String what) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.files.CopyKeysFile;
 import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.PlatformPki;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -184,6 +186,25 @@ class SavedBucketKeysTest {
         String refusal = assertThrows(IOException.class, () -> keysOfCopy(site(""), "own"))
                 .toString();
         assertTrue(refusal.contains("set spg99.backup.key-file"), refusal);
+    }
+
+    @Test
+    void aPassNotesForHealthTheKeysThatOnlyItsCopyHas() throws IOException {
+        Site site = site("");
+        BackupCopy copy = new BackupCopy(
+                site,
+                CopyTarget.of(site, directory.resolve("copy").toString()),
+                Optional.empty(),
+                Duration.ZERO,
+                Duration.ZERO,
+                said::add);
+
+        copy.reportOwnKeys(both.fingerprints(), first.fingerprints());
+        assertEquals(List.of(second), CopyKeysFile.read(data));
+        assertTrue(said.toString().contains("the copy needs the bucket key " + second), said::toString);
+
+        copy.reportOwnKeys(first.fingerprints(), first.fingerprints());
+        assertEquals(List.of(), CopyKeysFile.read(data));
     }
 
     private List<String> keysOfCopy(Site site, String name) throws IOException {

@@ -26,12 +26,15 @@ public final class SavedKeysFile {
 
     /** A file that cannot be read shows no key as saved. */
     public static List<String> read(Path data) {
-        Path file = data.resolve(NAME);
+        return read(data.resolve(NAME), MOST_KEYS);
+    }
+
+    static List<String> read(Path file, int most) {
         try {
             return Files.exists(file)
                     ? Files.readAllLines(file, StandardCharsets.ISO_8859_1).stream()
                             .filter(line -> line.matches("[0-9a-f]{16}"))
-                            .limit(MOST_KEYS)
+                            .limit(most)
                             .toList()
                     : List.of();
         } catch (IOException e) {
@@ -49,9 +52,12 @@ public final class SavedKeysFile {
                 .distinct()
                 .limit(MOST_KEYS)
                 .toList();
-        Path file = data.resolve(NAME);
+        write(data.resolve(NAME), all);
+    }
+
+    static void write(Path file, List<String> fingerprints) throws IOException {
         io.spg99.storage.file.DurableFiles.replace(
-                file, ByteBuffer.wrap((String.join("\n", all) + "\n").getBytes(StandardCharsets.US_ASCII)));
+                file, ByteBuffer.wrap((String.join("\n", fingerprints) + "\n").getBytes(StandardCharsets.US_ASCII)));
         // The command may run as root, with any umask.
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
     }

@@ -1,11 +1,12 @@
 package io.spg99.cluster.health;
 
+import io.spg99.cluster.files.CopyKeysFile;
 import io.spg99.lifecycle.http.Health.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Finds the bucket keys that are not saved, or that only some nodes have. A plain platform has no keys. */
+/** Finds the bucket keys that are not saved, or that only some nodes have. A plain platform has at most those of its copy. */
 final class BucketKeyFaults {
 
     private BucketKeyFaults() {}
@@ -17,7 +18,8 @@ final class BucketKeyFaults {
     static List<Fault> find(List<NodeReport> reports) {
         List<String> held = all(reports, NodeReport.Keys::held);
         List<Fault> faults = new ArrayList<>();
-        List<String> unsaved = without(held, saved(reports));
+        List<String> saved = saved(reports);
+        List<String> unsaved = without(held, saved);
         if (!unsaved.isEmpty()) {
             faults.add(new Fault(
                     Kind.BUCKET_KEY,
@@ -37,6 +39,18 @@ final class BucketKeyFaults {
                         "node %s lacks the bucket key %s, which another node has"
                                 .formatted(report.name(), names(lacking)),
                         "copy the newest file of bucket keys to it before you run 'spg99 bucket-key use'"));
+            }
+            List<String> ofCopy = without(without(report.bucketKeys().ofCopy(), held), saved);
+            if (!ofCopy.isEmpty()) {
+                faults.add(new Fault(
+                        Kind.BUCKET_KEY,
+                        report.name(),
+                        CopyKeysFile.NAME,
+                        "the copy that node %s makes needs the bucket key %s, which is not saved"
+                                .formatted(report.name(), names(ofCopy)),
+                        ("run 'spg99 backup keys' on a control node, with the copy's spg99.backup.key-file. If that"
+                                        + " copy is gone, delete %s from the data directory of %s")
+                                .formatted(CopyKeysFile.NAME, report.name())));
             }
         }
         return faults;

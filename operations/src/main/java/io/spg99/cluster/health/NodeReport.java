@@ -216,9 +216,10 @@ public record NodeReport(
      *
      * @param held those with which the node uses object storage
      * @param saved see {@code SavedKeysFile}
+     * @param ofCopy see {@code CopyKeysFile}
      */
-    public record Keys(List<String> held, List<String> saved) {
-        static final Keys NONE = new Keys(List.of(), List.of());
+    public record Keys(List<String> held, List<String> saved, List<String> ofCopy) {
+        static final Keys NONE = new Keys(List.of(), List.of(), List.of());
     }
 
     /** How object storage works for the node. */

@@ -1,6 +1,7 @@
 package io.spg99.cluster.health;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.cluster.files.CopyKeysFile;
 import io.spg99.cluster.files.LastCopyFile;
 import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.compute.disk.DiskShares;
@@ -239,7 +240,9 @@ public final class SelfCheck implements AutoCloseable {
             LOG.debug("cannot note which bucket keys are saved", e);
         }
         return new NodeReport.Keys(
-                node.objectStorage().map(ObjectStorageWatch::heldKeys).orElse(List.of()), SavedKeysFile.read(data));
+                node.objectStorage().map(ObjectStorageWatch::heldKeys).orElse(List.of()),
+                SavedKeysFile.read(data),
+                CopyKeysFile.read(data));
     }
 
     /** Does not wait. A probe that is running ends within its time limit. */

@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.cluster.files.CopyKeysFile;
 import io.spg99.cluster.files.LastCopyFile;
 import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.UserError;
@@ -80,7 +81,7 @@ public record BackupCopy(
             try (Site.Bucket copy = target.write();
                     TemporaryDirectory scratch = TemporaryDirectory.create()) {
                 boolean passed = pass(source, copy.objects(), scratch, verifyWithin);
-                warnOfUnsavedKeys(copy.checkKeys(), bucket.checkKeys());
+                reportOwnKeys(copy.checkKeys(), bucket.checkKeys());
                 return passed;
             }
         } catch (CopyRefusedException | BucketKeyException e) {
@@ -196,11 +197,19 @@ public record BackupCopy(
                 .formatted(Report.format(oldest)));
     }
 
-    /** Health knows the keys of the platform, but not those that only the copy has. */
-    private void warnOfUnsavedKeys(List<String> ofCopy, List<String> ofSource) {
+    /** Tells health of the keys that only the copy has. It also warns, because this machine may have no node. */
+    void reportOwnKeys(List<String> ofCopy, List<String> ofSource) {
+        List<String> own =
+                ofCopy.stream().filter(key -> !ofSource.contains(key)).toList();
+        try {
+            CopyKeysFile.write(site.data(), own);
+        } catch (IOException e) {
+            say.accept("Warning: health does not know the keys of this copy, because %s cannot be written: %s"
+                    .formatted(site.data().resolve(CopyKeysFile.NAME), e));
+        }
         List<String> saved = SavedKeysFile.read(site.data());
-        ofCopy.stream()
-                .filter(key -> !ofSource.contains(key) && !saved.contains(key))
+        own.stream()
+                .filter(key -> !saved.contains(key))
                 .forEach(key -> say.accept(("Warning: the copy needs the bucket key %s, and this machine has no record"
                                 + " that it is saved. Run 'spg99 backup keys' with the same spg99.backup.key-file.")
                         .formatted(key)));

@@ -18,6 +18,10 @@ class BucketKeyFaultsTest {
     private static final String NEW = "b".repeat(16);
 
     private static NodeReport report(String node, List<String> held, List<String> saved) {
+        return report(node, new NodeReport.Keys(held, saved, List.of()));
+    }
+
+    private static NodeReport report(String node, NodeReport.Keys keys) {
         return new NodeReport(
                 node,
                 1,
@@ -33,7 +37,7 @@ class BucketKeyFaultsTest {
                 null,
                 null,
                 0,
-                new NodeReport.Keys(held, saved));
+                keys);
     }
 
     private static List<String> messages(NodeReport... reports) {
@@ -57,6 +61,16 @@ class BucketKeyFaultsTest {
                         "the bucket key " + NEW + " is not saved, and its loss would lose all databases",
                         "node db2 lacks the bucket key " + NEW + ", which another node has"),
                 messages(report("db1", List.of(OLD, NEW), List.of(OLD)), report("db2", List.of(OLD), List.of())));
+    }
+
+    @Test
+    void givenACopyWithAKeyOfItsOwn_thenThatIsAFaultUntilAnyNodeHasSavedIt() {
+        NodeReport copier = report("db2", new NodeReport.Keys(List.of(), List.of(), List.of(NEW)));
+
+        assertEquals(
+                List.of("the copy that node db2 makes needs the bucket key " + NEW + ", which is not saved"),
+                messages(copier));
+        assertEquals(List.of(), messages(copier, report("db1", List.of(), List.of(NEW))));
     }
 
     @Test

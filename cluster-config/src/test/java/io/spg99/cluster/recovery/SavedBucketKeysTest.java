@@ -173,6 +173,19 @@ class SavedBucketKeysTest {
     }
 
     @Test
+    void givenARecoveryFromACopyWithOtherKeysOrNone_thenTheKeysOfTheLostBucketAreNotAskedForAgain() throws IOException {
+        BucketKeys ofCopy = BucketKeys.generate();
+        PlatformKeys saved = plain.with(Optional.of(both), Optional.of(ofCopy));
+
+        new RecoveryKeys(site(""), Optional.empty()).noteSaved(saved(both));
+        assertEquals(List.of(), SavedKeysFile.read(data));
+        new RecoveryKeys(site(""), Optional.of(ofCopy)).noteSaved(saved);
+        assertEquals(ofCopy.fingerprints(), SavedKeysFile.read(data));
+        new RecoveryKeys(site(""), Optional.of(both.withNewKey())).noteSaved(saved);
+        assertEquals(saved.bucketKeyFingerprints(), SavedKeysFile.read(data));
+    }
+
+    @Test
     void aCopyHasTheKeysOfItsSource_orItsOwn_orNone() throws IOException {
         BucketKeyChanges.create(keyFile, first);
         BucketKeys own = BucketKeys.generate();

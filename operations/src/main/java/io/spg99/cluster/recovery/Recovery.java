@@ -1,7 +1,6 @@
 package io.spg99.cluster.recovery;
 
 import com.typesafe.config.ConfigUtil;
-import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.NodeAddresses;
 import io.spg99.cluster.input.TextFile;
 import io.spg99.cluster.input.UserError;
@@ -330,7 +329,7 @@ public final class Recovery {
         keys.restore(site.data());
         directory.prepare();
         bucketKeys.restoreFile();
-        SavedKeysFile.add(site.data(), keys.bucketKeyFingerprints());
+        bucketKeys.noteSaved(keys);
         if (!keys.differences(survey.keys()).isEmpty()) {
             Rotations.overruleCatalog(site.data());
         }

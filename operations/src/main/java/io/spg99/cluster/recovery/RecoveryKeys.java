@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.UserError;
 import io.spg99.storage.encryption.BucketKeyException;
 import io.spg99.storage.encryption.BucketKeys;
@@ -129,5 +130,17 @@ record RecoveryKeys(Site site, Optional<BucketKeys> keys) {
         if (missing.isPresent()) {
             BucketKeyChanges.create(missing.get(), keys.orElseThrow());
         }
+    }
+
+    /** Notes the saved keys for health. A platform that is recovered in a copy has no use for those of its lost bucket. */
+    void noteSaved(PlatformKeys saved) throws IOException {
+        List<String> own = keys.map(BucketKeys::fingerprints).orElse(List.of());
+        boolean hasKeysOfBucket =
+                saved.ofBucket().map(bucket -> own.contains(bucket.primary())).orElse(own.isEmpty());
+        SavedKeysFile.add(
+                site.data(),
+                saved.bucketKeyFingerprints().stream()
+                        .filter(key -> hasKeysOfBucket || own.contains(key))
+                        .toList());
     }
 }

@@ -131,6 +131,24 @@ class SavedBucketKeysTest {
     }
 
     @Test
+    void givenAForgottenSettingOfTheCopy_thenTheFileThatHasItsKeysIsNotReplaced() throws IOException {
+        write(first, "begin");
+        BucketKeyChanges.create(keyFile, first);
+        BucketKeys ofCopy = BucketKeys.generate();
+        BucketKeyChanges.create(directory.resolve("copy.keys"), ofCopy);
+        String setting = "spg99.backup.key-file = \"%s\"".formatted(directory.resolve("copy.keys"));
+        Path file = directory.resolve("platform.keys");
+        KeyBackup.write(withKeyFile(setting), file, GIVEN, true, said::add);
+        String before = Files.readString(file);
+
+        assertRefused(ofCopy.primary(), () -> KeyBackup.write(withKeyFile(""), file, GIVEN, true, said::add));
+        assertEquals(before, Files.readString(file));
+
+        KeyBackup.write(withKeyFile(""), directory.resolve("other.keys"), GIVEN, true, said::add);
+        assertTrue(said.getLast().contains("lacks the bucket key " + ofCopy.primary()), said::toString);
+    }
+
+    @Test
     void givenSavedKeysThatLackAKey_thenTheNodesFileHelpsOnlyOnRequest() throws IOException {
         write(both.using(second), "begin");
         BucketKeyChanges.create(keyFile, both);

@@ -41,6 +41,10 @@ public final class KeyBackup {
         if (warning.isPresent()) {
             requireKeysAsBefore(site, keys);
         }
+        List<String> leftOut = SavedKeysFile.read(site.data()).stream()
+                .filter(key -> !keys.bucketKeyFingerprints().contains(key))
+                .toList();
+        requireNoLoss(target, leftOut);
         String text = KeyFile.encrypt(keys, passphrase.choose(), KeyFile.Cost.DEFAULT, new SecureRandom());
         // The user may have taken a long time to type.
         requireFree(target, replace);
@@ -58,6 +62,20 @@ public final class KeyBackup {
         say.accept("Keep an earlier key file until that check passes with this one, on the bucket and on each copy.");
         tellHealth(site, keys.bucketKeyFingerprints(), say);
         warning.ifPresent(say);
+        if (!leftOut.isEmpty()) {
+            say.accept("Warning: the file lacks the bucket key %s, which was saved before. Keep the file that has it."
+                    .formatted(String.join(" and ", leftOut)));
+        }
+    }
+
+    /** The existing file may be the only one with these keys, and health would go on showing them as saved. */
+    private static void requireNoLoss(Path target, List<String> leftOut) {
+        if (Files.exists(target) && !leftOut.isEmpty()) {
+            throw new UserError(("%s was not replaced, because the new file would lack the bucket key %s, which was"
+                            + " saved before: give the same spg99.backup.key-file as then, and the newest files of"
+                            + " bucket keys. If no bucket or copy needs that key, choose another name")
+                    .formatted(target, String.join(" and ", leftOut)));
+        }
     }
 
     /** Without the bucket, only an earlier file shows that the platform has bucket keys. */

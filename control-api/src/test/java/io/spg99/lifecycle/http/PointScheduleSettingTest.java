@@ -102,6 +102,20 @@ class PointScheduleSettingTest {
     }
 
     @Test
+    void aBranchKeyCannotGiveItsBranchASchedule() {
+        TestApi ci = API.with(
+                send(201, API, "POST", "/v2/keys", "{'name':'ci','scope':'branches','tenant':'acme','database':'app'}")
+                        .text("secret"));
+        String branch = "{'name':'of_ci','from':{'database':'app'},'point_schedule':'%s'}";
+
+        for (String schedule : List.of("daily=1", "default")) {
+            assertTrue(send(403, ci, "POST", DBS, branch.formatted(schedule))
+                    .body()
+                    .contains("point_schedule"));
+        }
+    }
+
+    @Test
     void anUnreadableScheduleIsRefusedWithAnExample() {
         for (Answer answer : List.of(
                 send(400, API, "PATCH", DBS + "/app", "{'point_schedule':'12m'}"),

@@ -1,6 +1,7 @@
 package io.spg99.storage.encryption;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -259,6 +260,17 @@ class EncryptedStoreTest {
             assertThrows(IOException.class, in::read);
             assertThrows(IOException.class, in::read);
         }
+    }
+
+    /** A node calls it on a thread that nobody watches. */
+    @Test
+    void theWarmUpDecryptsWhatItEncrypts() {
+        assertDoesNotThrow(EncryptedStore::warmUp);
+    }
+
+    @Test
+    void noMethodIsInheritedThatCouldPassContentOnUnencrypted() {
+        assertEquals(Object.class, EncryptedStore.class.getSuperclass());
     }
 
     @Test

@@ -106,12 +106,10 @@ class PointScheduleSettingTest {
         TestApi ci = API.with(
                 send(201, API, "POST", "/v2/keys", "{'name':'ci','scope':'branches','tenant':'acme','database':'app'}")
                         .text("secret"));
-        String branch = "{'name':'of_ci','from':{'database':'app'},'point_schedule':'%s'}";
 
         for (String schedule : List.of("daily=1", "default")) {
-            assertTrue(send(403, ci, "POST", DBS, branch.formatted(schedule))
-                    .body()
-                    .contains("point_schedule"));
+            String branch = "{'name':'of_ci','from':{'database':'app'},'point_schedule':'" + schedule + "'}";
+            assertTrue(send(403, ci, "POST", DBS, branch).body().contains("point_schedule"));
         }
     }
 

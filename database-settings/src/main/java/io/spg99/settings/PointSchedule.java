@@ -37,7 +37,18 @@ public record PointSchedule(int daily, int weekly, int monthly) {
      * @param period {@code day}, {@code week} or {@code month}
      * @param first a name of ISO 8601, such as 2027-01-31, 2027-W04 or 2027-01
      */
-    public record Periods(String period, String first, String last) {}
+    public record Periods(String period, String first, String last) {
+
+        /** Whether this is the last day of one of the periods. */
+        public boolean endWith(LocalDate day) {
+            Instant end = day.plusDays(1).atStartOfDay().toInstant(ZoneOffset.UTC);
+            return Stream.of(Kind.values())
+                    .filter(kind ->
+                            kind.period.equals(period) && kind.end(end, 0).equals(end))
+                    .map(kind -> kind.nameOfPeriodBefore(end))
+                    .anyMatch(name -> first.compareTo(name) <= 0 && name.compareTo(last) <= 0);
+        }
+    }
 
     private enum Kind {
         DAILY("day", ChronoUnit.DAYS),

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -9,12 +10,16 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.model.PointRequest;
+import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +35,8 @@ public record Sources(Catalog catalog, Histories histories) {
 
     /** The restore point that {@code spg99 each} keeps while it migrates a template. */
     public static final String BEFORE_MIGRATION = "spg99_each";
+
+    private static final String END_OF = "end-of-";
 
     /** Returns the database that {@code from} names. */
     CompletionStage<DatabaseRow> named(Tenant tenant, From from) {
@@ -87,7 +94,9 @@ public record Sources(Catalog catalog, Histories histories) {
                 .thenApply(reply -> ignoresName(reply, moment) ? new HistoryReply.NoSuchPoint() : reply)
                 .thenCompose(reply -> switch (reply) {
                     case HistoryReply.NoSuchPoint none ->
-                        CompletableFuture.failedStage(noSuchPoint(database, moment, field));
+                        standIn(database, moment)
+                                .thenCompose(other -> CompletableFuture.<Source>failedStage(
+                                        noSuchPoint(database, moment, field, other)));
                     case HistoryReply.Located located -> {
                         Checks.require(action, located.beforeMask() ? List.of(Fact.Plain.BEFORE_MASK) : List.of());
                         yield CompletableFuture.completedStage(located.source());
@@ -143,11 +152,45 @@ public record Sources(Catalog catalog, Histories histories) {
                 && located.source().pointLsn().isEmpty();
     }
 
-    private static Refused noSuchPoint(DatabaseRow database, Moment moment, String field) {
+    /** Finds the scheduled point that stands for the day in a name like {@code end-of-2027-01-31}. */
+    private CompletionStage<Optional<String>> standIn(DatabaseRow database, Moment moment) {
+        Optional<LocalDate> day = moment.point().flatMap(Sources::dayInName);
+        // Before this format is in use, the actor may run on an older node that would not answer.
+        CompletionStage<Boolean> ask =
+                day.isPresent() ? catalog.requires(Format.V17) : CompletableFuture.completedStage(false);
+        return ask.thenCompose(used -> used
+                ? histories
+                        .points(database.id(), new PointRequest.Show(Optional.empty()))
+                        .thenApply(reply -> standingFor(day.orElseThrow(), reply))
+                : CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    private static Optional<String> standingFor(LocalDate day, HistoryReply reply) {
+        return reply instanceof HistoryReply.Points found
+                ? found.points().stream()
+                        .filter(point -> point.standsFor().stream().anyMatch(periods -> periods.endWith(day)))
+                        .map(RestorePointView::name)
+                        .findFirst()
+                : Optional.empty();
+    }
+
+    private static Optional<LocalDate> dayInName(String name) {
+        try {
+            return name.startsWith(END_OF)
+                    ? Optional.of(LocalDate.parse(name.substring(END_OF.length())))
+                    : Optional.empty();
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Refused noSuchPoint(DatabaseRow database, Moment moment, String field, Optional<String> standIn) {
+        String advice = standIn.map(name -> "use \"%s\", which stands for that day".formatted(name))
+                .orElse("field \"%s\" %s".formatted(field, MOMENT_RULE));
         return Refused.badField(
                 field,
-                "\"%s\" has no restore point \"%s\": field \"%s\" %s"
-                        .formatted(database.spec().name(), moment.point().orElse(""), field, MOMENT_RULE));
+                "\"%s\" has no restore point \"%s\": %s"
+                        .formatted(database.spec().name(), moment.point().orElse(""), advice));
     }
 
     /** Returns the error for a reply that lacks what was asked for. */

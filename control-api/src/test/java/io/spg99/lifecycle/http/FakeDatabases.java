@@ -15,7 +15,9 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.History;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
@@ -61,6 +63,9 @@ final class FakeDatabases implements Databases, Histories {
             Optional.of("Lock: relation"),
             "SELECT 1",
             List.of(5));
+
+    /** The answer to every request about restore points, unless it is empty. */
+    volatile List<RestorePointView> points = List.of();
 
     private record Known(DatabaseSpec spec, String state) {}
 
@@ -142,6 +147,13 @@ final class FakeDatabases implements Databases, Histories {
                 moment.lsn().isPresent()
                         ? Optional.empty()
                         : Optional.of(moment.time().orElse(now)))));
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
+        return points.isEmpty()
+                ? Histories.super.points(databaseId, request)
+                : CompletableFuture.completedStage(new HistoryReply.Points(points));
     }
 
     /** Lists {@code limit} commits, each at {@code before}. */

@@ -8,9 +8,13 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
+import io.spg99.lifecycle.model.RestorePointView;
+import io.spg99.settings.PointSchedule.Periods;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -111,6 +115,37 @@ class PointScheduleSettingTest {
             String branch = "{'name':'of_ci','from':{'database':'app'},'point_schedule':'" + schedule + "'}";
             assertTrue(send(403, ci, "POST", DBS, branch).body().contains("point_schedule"));
         }
+    }
+
+    /** An unchanged database gets no point for a further day, so a script that computes the name finds none. */
+    @Test
+    void theNameOfADayWithoutAPointOfItsOwnIsRefusedWithThePointThatStandsForIt() {
+        String name = "end-of-2026-11-03";
+        List<Periods> periods = List.of(
+                new Periods("day", "2027-01-02", "2027-01-04"),
+                new Periods("week", "2026-W51", "2026-W53"),
+                new Periods("month", "2026-11", "2026-12"));
+        ((FakeDatabases) SERVICES.histories()).points = List.of(new RestorePointView(
+                        name,
+                        "ready",
+                        Optional.empty(),
+                        Optional.empty(),
+                        Instant.EPOCH,
+                        Optional.empty(),
+                        Optional.empty())
+                .withSchedule(true, Optional.empty(), periods, false));
+
+        for (String day : List.of("2027-01-02", "2027-01-04", "2026-12-20", "2027-01-03", "2026-11-30", "2026-12-31")) {
+            assertTrue(refusalOfEndOf(day).contains("use \"" + name + "\""), day);
+        }
+        for (String day : List.of("2027-01-01", "2027-01-05", "2026-12-21", "2026-12-13", "2026-10-31", "2026-02-31")) {
+            assertFalse(refusalOfEndOf(day).contains(name), day);
+        }
+    }
+
+    private static String refusalOfEndOf(String day) {
+        return send(400, API, "POST", DBS + "/app/restore", "{'at':'end-of-" + day + "'}")
+                .text("message");
     }
 
     @Test

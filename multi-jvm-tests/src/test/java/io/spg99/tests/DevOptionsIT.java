@@ -2,6 +2,7 @@ package io.spg99.tests;
 
 import static io.spg99.tests.Exit.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -172,6 +173,25 @@ class DevOptionsIT {
         assertEquals(1, exit.code(), exit.output());
         assertTrue(exit.output().contains("spg99: this machine is "), exit.output());
         try (DevProcess dev = DevProcess.start(data, "-Dspg99.compute.postgres.any-architecture=true")) {
+            connect(dev);
+        }
+    }
+
+    /** It happens to a user who gives an existing platform a new bucket, for example to have it encrypted. */
+    @Test
+    void givenEmptyObjectStorage_whenAPlatformThatHasRunStarts_thenItIsRefusedAndStillRunsWithItsOwn()
+            throws Exception {
+        Path data = directory.resolve("data");
+        Path objects = data.resolve("objects");
+        DevProcess.start(data).close();
+        Path own = Files.move(objects, directory.resolve("own"));
+
+        assertRefused(DevProcess.launch(data), "object storage does not have the platform");
+
+        assertFalse(Files.exists(objects.resolve("system")));
+        FileTree.delete(objects);
+        Files.move(own, objects);
+        try (DevProcess dev = DevProcess.start(data)) {
             connect(dev);
         }
     }

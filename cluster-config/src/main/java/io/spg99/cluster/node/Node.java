@@ -222,6 +222,10 @@ public final class Node {
                     StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
             context.spawn(BuildReporter.create(context), "build-reporter");
         }
+        if (!tls && settings.has(Role.COMPUTE)) {
+            // Only dev: the shared directory of a cluster's node may be mounted later.
+            OwnStorage.require(context.systemTimeline(), settings.data());
+        }
         watchForRecovery();
         if (settings.has(Role.CONTROL) && tls) {
             control.startEarlyApi();

@@ -35,6 +35,8 @@ class ChartPodsIT {
             "helm upgrade --install spg99 /share/spg99/kubernetes/spg99 --values /share/values.yaml";
     private static final String WAIT = " --wait --timeout " + Kubernetes.ROLLOUT_LIMIT.toMinutes() + "m";
     private static final String TWO_GROUPS = " --set 'safekeeper.groups={1,2}'";
+    private static final String CREATE_KEY_SECRET =
+            "kubectl create secret generic spg99-bucket-keys --from-file=bucket.keys";
     private static final String PATIENT =
             "pekko.cluster { seed-node-timeout = 10s, retry-unsuccessful-join-after = 10s,"
                     + " failure-detector { acceptable-heartbeat-pause = 30s, expected-response-after = 30s } }";
@@ -249,24 +251,27 @@ class ChartPodsIT {
 
     @Test
     @LongRunning
-    void theJobRecoversAPlatformWhichThenRunsWithTwoGroups() throws IOException {
+    void theJobRecoversAnEncryptedPlatformWhichThenRunsWithTwoGroups() throws IOException {
         writeValues(false, 1);
         String dsn = losePlatform();
+        String helm = HELM + " --set objectStorage.keySecret=spg99-bucket-keys";
         if (Rounds.all()) {
-            deploy(HELM);
+            operator.run(CREATE_KEY_SECRET);
+            deploy(helm);
             operator.await(
                     "kubectl logs spg99-compute-0 | grep 'already has another platform'", Kubernetes.ROLLOUT_LIMIT);
             deploy("helm uninstall spg99; kubectl delete pods --all --grace-period 1");
         }
         cluster.enterNamespace("recovered");
+        operator.run(CREATE_KEY_SECRET);
         String report =
                 deploy("kubectl create secret generic spg99-keys --from-file=platform.keys --from-file=passphrase\n"
-                        + HELM + TWO_GROUPS + WAIT
+                        + helm + TWO_GROUPS + WAIT
                         + " --wait-for-jobs --set recovery.mode=recover,recovery.existingSecret=spg99-keys\n"
                         + "kubectl logs --selector app.kubernetes.io/name=spg99-recovery --tail -1");
         assertTrue(report.contains("The platform is recovered"), report);
 
-        deploy(HELM + TWO_GROUPS + WAIT);
+        deploy(helm + TWO_GROUPS + WAIT);
         assertEquals("500500", query("recovered", dsn, "SELECT sum(id) FROM item"));
         assertEachPodIsANodeInItsZone();
         operator.await(
@@ -288,8 +293,8 @@ class ChartPodsIT {
     }
 
     /**
-     * Leaves a platform's bucket, and its key file and passphrase. It is a {@code dev} platform, which starts much
-     * faster than pods.
+     * Leaves a platform's encrypted bucket, its saved keys and their passphrase, and the bucket keys as restored from
+     * those. It is a {@code dev} platform, which starts much faster than pods.
      *
      * @return the DSN of its database, with the address of the chart's Service
      */
@@ -300,7 +305,9 @@ class ChartPodsIT {
                 source /share/bucket.env
                 SPG99_OBJECT_STORAGE=s3 SPG99_S3_ENDPOINT=http://10.0.0.1:9000 SPG99_S3_BUCKET=spg99 SPG99_TRAINING=off
                 SPG99_JAVA_HOME=/share/jdk SPG99_JAVA_OPTS=-XX:TieredStopAtLevel=1 PATH=$PATH:/share/spg99
+                SPG99_BUCKET_KEY_FILE=$PWD/lost.keys
                 """;
+        operator.run(shell + "spg99 bucket-key create lost.keys");
         operator.start(shell + "echo $$ >dev.pid; exec spg99 dev");
         operator.await("test -e .spg99/dev.json");
         operator.run(shell + """
@@ -308,6 +315,7 @@ class ChartPodsIT {
                 spg99 db stop demo/app --wait
                 echo 'correct horse battery staple' >passphrase
                 spg99 backup keys platform.keys --passphrase-file passphrase
+                spg99 bucket-key restore bucket.keys --keys platform.keys --passphrase-file passphrase
                 """);
         operator.await(
                 shell

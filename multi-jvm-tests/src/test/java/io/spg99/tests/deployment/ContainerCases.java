@@ -115,6 +115,16 @@ final class ContainerCases {
                         docker exec newer psql -c 'CREATE EXTENSION vector' -c 'CREATE TABLE t (id uuid DEFAULT uuidv7())'
                         docker exec newer su - postgres -c 'pg_dump -U postgres'
                         """, "DEFAULT uuidv7()"),
+                new Call("mounted bucket keys", """
+                        trap 'docker rm --force --volumes encrypted' EXIT
+                        mkdir keys; chown 10099 keys
+                        docker run --rm --volume $PWD/keys:/keys spg99 bucket-key create /keys/bucket.keys
+                        docker run --detach --name encrypted -e POSTGRES_PASSWORD=secret --volume $PWD/keys:/etc/spg99-keys:ro \\
+                            --env SPG99_BUCKET_KEY_FILE=/etc/spg99-keys/bucket.keys spg99
+                        docker exec encrypted sh -c 'until /usr/lib/spg99/image/health; do sleep 0.5; done' || docker logs encrypted
+                        docker exec encrypted sh -c 'ls /var/lib/spg99/.spg99/objects/encryption/?*'
+                        docker exec encrypted psql -Atc "SELECT 'rows: ' || 6 * 7"
+                        """, "rows: 42"),
                 new Call(
                         "bash",
                         RUN + "spg99 bash -ec 'hash awk gunzip hostname less sort touch; echo $((6 * 7))'",

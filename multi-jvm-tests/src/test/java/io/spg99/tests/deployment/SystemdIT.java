@@ -24,6 +24,7 @@ class SystemdIT {
               safekeeper.id = sk%1$d
               cluster.seeds = ["10.0.0.2:17355", "10.0.0.3:17355", "10.0.0.4:17355"]
               object-storage { kind = s3, s3 { bucket = spg99, endpoint = "http://10.0.0.1:9000" } }
+              object-storage.key-file = /etc/spg99/bucket.keys
             }
             """.formatted(number, number + 1) + Limits.FAILURE_DETECTOR;
     }
@@ -76,13 +77,15 @@ class SystemdIT {
         machine.run("test ! -e /usr/bin/spg99; rm -rf /var/lib/apt/lists; mv lists /var/lib/apt");
     }
 
-    /** The node's file has no keys, so the doctor reaches the bucket only if it reads the service's variables. */
+    /** The node's file has no credentials, so the doctor reaches the bucket only if it reads the service's variables. */
     private static void install(Machine machine, int number) throws IOException {
         machine.run(INSTALL + """
 
                 cat >/etc/spg99/node.conf <<END
                 %s
                 END
+                [ -e /share/bucket.keys ] || spg99 bucket-key create /share/bucket.keys
+                install -o root -g spg99 -m 0640 /share/bucket.keys /etc/spg99/
                 cat /share/bucket.env - >/etc/default/spg99 <<END
                 AWS_EC2_METADATA_DISABLED=true
                 SPG99_TRAINING=off

@@ -14,7 +14,7 @@ const configuration = new Configuration({ basePath, accessToken });
 const tenants = new TenantsApi(configuration);
 const databases = new DatabasesApi(configuration);
 check((await new SystemApi(configuration).getHealth()).ready);
-check((await tenants.createTenant({ createTenant: { name: 'typescript' } })).pgPassword.length > 0);
+check(Boolean((await tenants.createTenant({ createTenant: { name: 'typescript' } })).pgPassword));
 const tenant = 'typescript';
 check((await databases.createDatabase({ tenant, createDatabase: { name: 'one' } })).name === 'one');
 check((await databases.ensureDatabase({ tenant, database: 'two', changeDatabase: { idleTimeout: '1h' } })).name === 'two');

@@ -74,8 +74,12 @@ public final class ObjectStorageWatch {
         this.probedAt = decidedAt - intervalNanos;
     }
 
+    /** Keys that the store refuses do not count, because nobody should save them or copy them to other nodes. */
     List<String> heldKeys() {
-        return store.get().map(CheckedStore::heldKeys).orElse(List.of());
+        return store.get()
+                .filter(open -> open.refusal().isEmpty())
+                .map(CheckedStore::heldKeys)
+                .orElse(List.of());
     }
 
     State state() {

@@ -2,10 +2,15 @@ package io.spg99.cluster.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.spg99.cluster.health.NodeReport.Storage;
+import io.spg99.storage.encryption.BucketKeyException;
+import io.spg99.storage.encryption.BucketKeys;
+import io.spg99.storage.encryption.EncryptedStore;
+import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.object.BucketProbe;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.RequestObserver;
@@ -64,6 +69,24 @@ class ObjectStorageWatchTest implements ObjectStorageWatch.Probe {
             pass(10);
         }
         assertEquals(Collections.nCopies(6, "read"), probes);
+    }
+
+    /** Health would otherwise advise to save the wrong key, and to copy it to the other nodes. */
+    @Test
+    void givenKeysThatTheStoreRefuses_thenTheNodeReportsNoKeys(@TempDir Path directory) throws IOException {
+        BucketKeys keys = BucketKeys.generate();
+        EncryptedStore right = new EncryptedStore(new LocalObjectStore(directory), KeySource.of(keys, "right"));
+        EncryptedStore wrong =
+                new EncryptedStore(new LocalObjectStore(directory), KeySource.of(BucketKeys.generate(), "wrong"));
+        right.putIfAbsent("images/architecture", new byte[1]);
+        assertThrows(BucketKeyException.class, wrong::check);
+
+        assertEquals(keys.fingerprints(), watchOf(right).heldKeys());
+        assertEquals(List.of(), watchOf(wrong).heldKeys());
+    }
+
+    private ObjectStorageWatch watchOf(EncryptedStore store) {
+        return new ObjectStorageWatch(requests, this, Duration.ofSeconds(5), () -> now, () -> Optional.of(store));
     }
 
     private void pass(int seconds) {

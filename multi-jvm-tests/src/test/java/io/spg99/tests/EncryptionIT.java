@@ -201,6 +201,10 @@ class EncryptionIT {
         String[] cat = {"object", "cat", key, "--data", data.toString()};
         assertTrue(BucketRecovery.succeed(start(cat)).matches("(x86-64|arm64)\n"));
 
+        Exit missing = Exit.of(start("object", "cat", "images/none", "--data", data.toString()));
+        assertEquals(3, missing.code(), "a restore_command must tell the archive's end from a failure");
+        assertTrue(missing.output().matches("spg99: .* has no object images/none\n"), missing.output());
+
         Path file = data.resolve("objects").resolve(key);
         byte[] intact = Files.readAllBytes(file);
         Files.write(file, new byte[intact.length]);

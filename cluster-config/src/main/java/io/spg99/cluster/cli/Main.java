@@ -137,7 +137,7 @@ public final class Main {
     }
 
     /** Messages quote files and other machines' answers, so control characters are removed. */
-    private static String printable(@Nullable String message) {
+    static String printable(@Nullable String message) {
         return ShownText.harmless(String.valueOf(message));
     }
 

@@ -25,13 +25,16 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 final class ObjectCommand {
 
+    /** A restore_command must tell the end of the archive from damage, a wrong key and an outage. */
+    private static final int NO_SUCH_OBJECT = 3;
+
     @Command(
             name = "cat",
             description = "Write an object to the standard output, and decrypt it if the bucket is encrypted.",
             footer = "spg99 object cat images/architecture --config node.conf",
             mixinStandardHelpOptions = true,
             sortOptions = false)
-    void cat(
+    int cat(
             @Parameters(paramLabel = "KEY", description = "The object's key, without the bucket and its prefix.")
                     String key,
             @Option(
@@ -55,8 +58,10 @@ final class ObjectCommand {
                 InputStream content = store.openStrictly(key)) {
             content.transferTo(System.out);
             System.out.flush();
+            return 0;
         } catch (FileNotFoundException e) {
-            throw new UserError("%s has no object %s".formatted(site.bucketName(), key));
+            System.err.println("spg99: " + Main.printable("%s has no object %s".formatted(site.bucketName(), key)));
+            return NO_SUCH_OBJECT;
         } catch (IllegalArgumentException e) {
             throw new UserError(
                     "KEY must be the key of one object without the bucket and its prefix, such as images/architecture");

@@ -2,6 +2,7 @@ package io.spg99.cluster.health;
 
 import io.spg99.cluster.files.CopyKeysFile;
 import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.storage.encryption.BucketKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -25,7 +26,7 @@ final class BucketKeyFaults {
                     Kind.BUCKET_KEY,
                     null,
                     "",
-                    "the bucket key %s is not saved, and its loss would lose all databases".formatted(names(unsaved)),
+                    "nobody has saved %s, and a lost key loses all databases".formatted(BucketKeys.inWords(unsaved)),
                     "run 'spg99 backup keys' on a control node that has the key, and keep the file elsewhere"));
         }
         for (NodeReport report : reports) {
@@ -36,8 +37,8 @@ final class BucketKeyFaults {
                         Kind.BUCKET_KEY,
                         report.name(),
                         "",
-                        "node %s lacks the bucket key %s, which another node has"
-                                .formatted(report.name(), names(lacking)),
+                        "node %s lacks %s, which another node has"
+                                .formatted(report.name(), BucketKeys.inWords(lacking)),
                         "copy the newest file of bucket keys to it before you run 'spg99 bucket-key use'"));
             }
             List<String> ofCopy = without(without(report.bucketKeys().ofCopy(), held), saved);
@@ -46,8 +47,8 @@ final class BucketKeyFaults {
                         Kind.BUCKET_KEY,
                         report.name(),
                         CopyKeysFile.NAME,
-                        "the copy that node %s makes needs the bucket key %s, which is not saved"
-                                .formatted(report.name(), names(ofCopy)),
+                        "the copy that node %s makes needs %s, which nobody has saved"
+                                .formatted(report.name(), BucketKeys.inWords(ofCopy)),
                         ("run 'spg99 backup keys' on a control node, with the copy's spg99.backup.key-file. If that"
                                         + " copy is gone, delete %s from the data directory of %s")
                                 .formatted(CopyKeysFile.NAME, report.name())));
@@ -66,9 +67,5 @@ final class BucketKeyFaults {
 
     private static List<String> without(List<String> keys, List<String> others) {
         return keys.stream().filter(key -> !others.contains(key)).toList();
-    }
-
-    private static String names(List<String> keys) {
-        return String.join(" and ", keys);
     }
 }

@@ -63,18 +63,18 @@ public final class KeyBackup {
         tellHealth(site, keys.bucketKeyFingerprints(), say);
         warning.ifPresent(say);
         if (!leftOut.isEmpty()) {
-            say.accept("Warning: the file lacks the bucket key %s, which was saved before. Keep the file that has it."
-                    .formatted(String.join(" and ", leftOut)));
+            say.accept("Warning: the file lacks %s, which an earlier file has. Keep that file."
+                    .formatted(BucketKeys.inWords(leftOut)));
         }
     }
 
     /** The existing file may be the only one with these keys, and health would go on showing them as saved. */
     private static void requireNoLoss(Path target, List<String> leftOut) {
         if (Files.exists(target) && !leftOut.isEmpty()) {
-            throw new UserError(("%s was not replaced, because the new file would lack the bucket key %s, which was"
-                            + " saved before: give the same spg99.backup.key-file as then, and the newest files of"
-                            + " bucket keys. If no bucket or copy needs that key, choose another name")
-                    .formatted(target, String.join(" and ", leftOut)));
+            throw new UserError(("%s was not replaced, because the new file would lack %s, which an earlier"
+                            + " file has: give the same spg99.backup.key-file as then, and the newest files of"
+                            + " bucket keys. If no bucket or copy needs what it lacks, choose another name")
+                    .formatted(target, BucketKeys.inWords(leftOut)));
         }
     }
 

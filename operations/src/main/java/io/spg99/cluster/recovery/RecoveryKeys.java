@@ -40,12 +40,12 @@ record RecoveryKeys(Site site, Optional<BucketKeys> keys) {
         List<String> has = saved.bucketKeyFingerprints();
         return fitting(site, candidates)
                 .orElseThrow(() -> new UserError(
-                        ("cannot read %s: it is encrypted with the bucket key %s, but the file of --keys has %s. Nothing is"
+                        ("cannot read %s: it is encrypted with %s, but the file of --keys has %s. Nothing is"
                                         + " damaged. Use the file that was saved after the last 'spg99 bucket-key add'. If that"
                                         + " is lost, name a node's file of bucket keys in %s, and add --outdated-keys")
                                 .formatted(
                                         site.bucketName(),
-                                        String.join(" and ", marked),
+                                        BucketKeys.inWords(marked),
                                         has.isEmpty() ? "no bucket keys" : String.join(" and ", has),
                                         SETTING)));
     }
@@ -113,9 +113,8 @@ record RecoveryKeys(Site site, Optional<BucketKeys> keys) {
         if (Files.exists(file)) {
             List<String> missing = BucketKeyChanges.read(file).lackOf(needed.fingerprints());
             if (!missing.isEmpty()) {
-                throw new UserError(("%s lacks the bucket key %s: move it away, and the recovery writes it from the"
-                                + " saved keys")
-                        .formatted(file, String.join(" and ", missing)));
+                throw new UserError(("%s lacks %s: move it away, and the recovery writes it from the" + " saved keys")
+                        .formatted(file, BucketKeys.inWords(missing)));
             }
         } else if (!Files.isWritable(Objects.requireNonNull(file.getParent()))) {
             throw new UserError(("%s is missing, and this user cannot create it: write it with 'spg99 bucket-key"

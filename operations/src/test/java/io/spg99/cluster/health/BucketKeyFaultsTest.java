@@ -58,9 +58,17 @@ class BucketKeyFaultsTest {
     void givenAKeyThatWasJustAdded_thenItIsAFaultUntilItIsSavedAndOnAllNodes() {
         assertEquals(
                 List.of(
-                        "the bucket key " + NEW + " is not saved, and its loss would lose all databases",
+                        "nobody has saved the bucket key " + NEW + ", and a lost key loses all databases",
                         "node db2 lacks the bucket key " + NEW + ", which another node has"),
                 messages(report("db1", List.of(OLD, NEW), List.of(OLD)), report("db2", List.of(OLD), List.of())));
+    }
+
+    @Test
+    void severalKeysAreNamedInThePlural() {
+        assertEquals(
+                List.of("nobody has saved the bucket keys %s and %s, and a lost key loses all databases"
+                        .formatted(OLD, NEW)),
+                messages(report("db1", List.of(OLD, NEW), List.of())));
     }
 
     @Test
@@ -68,7 +76,7 @@ class BucketKeyFaultsTest {
         NodeReport copier = report("db2", new NodeReport.Keys(List.of(), List.of(), List.of(NEW)));
 
         assertEquals(
-                List.of("the copy that node db2 makes needs the bucket key " + NEW + ", which is not saved"),
+                List.of("the copy that node db2 makes needs the bucket key " + NEW + ", which nobody has saved"),
                 messages(copier));
         assertEquals(List.of(), messages(copier, report("db1", List.of(), List.of(NEW))));
     }

@@ -127,6 +127,11 @@ public final class BucketKeys {
         return fingerprints;
     }
 
+    /** Names one or more keys in a message. */
+    public static String inWords(List<String> fingerprints) {
+        return (fingerprints.size() == 1 ? "the bucket key " : "the bucket keys ") + String.join(" and ", fingerprints);
+    }
+
     /** Returns the fingerprint of the key that encrypts. */
     public String primary() {
         return Objects.requireNonNull(fingerprintsById.get(keyset.getPrimary().getId()));

@@ -122,8 +122,8 @@ final class KeyMarkers {
         List<String> missing = keys.lackOf(marked);
         if (!missing.isEmpty()) {
             throw refuse(new BucketKeyException(
-                    "the objects are encrypted with the bucket key %s, which %s lacks"
-                            .formatted(String.join(" and ", missing), source.name()),
+                    "the objects are encrypted with %s, which %s lacks"
+                            .formatted(BucketKeys.inWords(missing), source.name()),
                     "use the newest file of the platform's or the copy's keys, or add the key with 'spg99 bucket-key"
                             + " add --from'",
                     missing));

@@ -36,8 +36,7 @@ public final class PlainStore implements CheckedStore {
         List<String> marked = directories.contains(KeyMarkers.DIRECTORY) ? KeyMarkers.in(next) : List.of();
         if (!marked.isEmpty()) {
             BucketKeyException encrypted = new BucketKeyException(
-                    "the objects are encrypted with the bucket key %s, but no keys are given"
-                            .formatted(String.join(" and ", marked)),
+                    "the objects are encrypted with %s, but no keys are given".formatted(BucketKeys.inWords(marked)),
                     "set %s to the file of 'spg99 bucket-key' that has it".formatted(setting),
                     marked);
             isPlain = false;

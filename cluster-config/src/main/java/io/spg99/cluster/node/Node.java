@@ -222,8 +222,9 @@ public final class Node {
                     StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
             context.spawn(BuildReporter.create(context), "build-reporter");
         }
-        if (!tls && settings.has(Role.COMPUTE)) {
-            // Only dev: the shared directory of a cluster's node may be mounted later.
+        if (settings.has(Role.COMPUTE)
+                && (!tls || ObjectStorage.bucket(context.config()).isPresent())) {
+            // A cluster's shared directory is left out, because it may be mounted later.
             OwnStorage.require(context.systemTimeline(), settings.data());
         }
         watchForRecovery();

@@ -2,6 +2,7 @@ package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.storage.encryption.BucketKeyFile;
@@ -10,8 +11,10 @@ import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import io.spg99.tests.ledger.Ledger;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
@@ -29,7 +32,7 @@ class EncryptedClusterIT {
         try (ThreeMachines cluster = ThreeMachines.setUp(FailureDetector.PATIENT, true);
                 Ledger ledger = cluster.ledger("shop", 2)) {
             cluster.awaitHealth();
-            awaitProblems(cluster, problems -> problems.contains("is not saved"));
+            awaitProblems(cluster, problems -> problems.contains("nobody has saved"));
             ledger.createTable();
             ledger.start(2);
             ledger.awaitProgress(20);
@@ -44,6 +47,7 @@ class EncryptedClusterIT {
 
             cluster.killAll();
             ledger.stop();
+            assertAnEmptyPrefixIsRefused(cluster);
             cluster.replaceBucketBy(copy);
             for (int machine : ThreeMachines.ALL) {
                 cluster.replaceMachine(machine);
@@ -55,6 +59,15 @@ class EncryptedClusterIT {
             ledger.verify(cluster.jdbcUrl("shop", 2), beforeCopy, Long.MAX_VALUE);
             assertEquals(rotated, new BucketKeyFile(cluster.bucketKeys(2)).keys());
         }
+    }
+
+    /** It happens to an operator who gives a platform a new prefix without a recovery, to have it encrypted. */
+    private static void assertAnEmptyPrefixIsRefused(ThreeMachines cluster) throws IOException {
+        assumeTrue(cluster.hasBucket(), "needs MinIO");
+        Files.writeString(cluster.config(1), "\nspg99.object-storage.s3.prefix = empty\n", StandardOpenOption.APPEND);
+        cluster.start(1);
+        cluster.awaitWords(1, "object storage does not have the platform");
+        cluster.kill(1);
     }
 
     private static BucketKeys rotate(ThreeMachines cluster) throws Exception {

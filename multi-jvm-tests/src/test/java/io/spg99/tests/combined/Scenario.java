@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.tests.LatestLsn;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -88,10 +89,7 @@ final class Scenario {
     void remember(Model database) {
         String at = switch (random.nextInt(10)) {
             case 0 -> createRestorePoint(database);
-            case 1, 2, 3 ->
-                Tenant.accepted(tenant.api().get(tenant.path(database.name) + "/history?limit=1"))
-                        .path("latest_lsn")
-                        .asText();
+            case 1, 2, 3 -> LatestLsn.await(tenant.api(), tenant.path(database.name));
             default -> Instant.now().toString();
         };
         database.history.add(new Model.Moment(at, database.contents.copy()));

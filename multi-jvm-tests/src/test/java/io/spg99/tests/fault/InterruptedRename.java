@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.cluster.recovery.Recoveries;
+import io.spg99.tests.LatestLsn;
 import io.spg99.tests.process.WriterAgent;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -17,7 +18,7 @@ record InterruptedRename(TestDatabase app, String before) {
     static InterruptedRename prepare(Platform platform) throws Exception {
         TestDatabase app = platform.createDatabase();
         app.execute("CREATE TABLE item AS SELECT 1 AS id");
-        String before = app.history().path("latest_lsn").asText();
+        String before = LatestLsn.await(platform.dev().api(), app.path());
         app.execute("INSERT INTO item VALUES (2)");
         return new InterruptedRename(app, before);
     }

@@ -34,6 +34,8 @@ class NeighboursIT {
                     Files.readAllLines(logs.resolve("spg99.log")).stream()
                             .filter(line -> line.matches(".*(No space left|PANIC|disk is full).*"))
                             .filter(line -> !line.matches(".* loud/shop .* takes no more WAL.*"))
+                            // A check of health may fall into the time in which loud/shop is refused.
+                            .filter(line -> !line.matches(".*HealthCollector.* Safekeeper sk. on dev refuses WAL.*"))
                             .toList());
         } finally {
             process.destroyForcibly().waitFor();

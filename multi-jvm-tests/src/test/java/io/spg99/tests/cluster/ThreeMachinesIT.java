@@ -107,6 +107,7 @@ class ThreeMachinesIT {
         Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatSix(), "sixth");
     }
 
+    /** This step must precede the first standby, whose format that release refuses. */
     @Test
     @LongRunning
     @OlderRelease
@@ -117,7 +118,7 @@ class ThreeMachinesIT {
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void whenAWritersDiskIsFrozen_thenAWriterOnAnotherMachineCommits() throws Exception {
         try (StuckWriters writers = new StuckWriters(cluster)) {
             writers.freezeDisk();
@@ -125,7 +126,7 @@ class ThreeMachinesIT {
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void whenAWritersPortIsCutFromBothOtherMachines_thenItsStandbyTakesOver() throws Exception {
         try (StuckWriters writers = new StuckWriters(cluster)) {
             writers.cut(CutLink.PORT_FROM_BOTH_MACHINES, true);
@@ -135,7 +136,7 @@ class ThreeMachinesIT {
     @ParameterizedTest
     @EnumSource(CutLink.class)
     @LongRunning
-    @Order(5)
+    @Order(6)
     void whenALinkOfAWriterIsCut_thenCommitsContinueOrTheCauseIsShown(CutLink link) throws Exception {
         for (boolean standby : Rounds.all() ? List.of(false, true) : List.of(false)) {
             try (StuckWriters writers = new StuckWriters(cluster)) {
@@ -145,51 +146,51 @@ class ThreeMachinesIT {
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void whenAPageserverIsFrozenAndCutOff_thenNoQueryFailsAndEveryPageIsRight() throws Exception {
         new PageserverOutage(cluster).survive();
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
         new SixFaults(cluster).causeAndEnd();
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void whenOneMachineAloneHasABuild_thenNoNewDatabaseGetsItAndItsDrainSaysWhyItCannotFinish() throws Exception {
         new UnevenBuilds(cluster).createAndDrain();
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
         new MachineReplacement(cluster).replace();
     }
 
     @Test
-    @Order(9)
+    @Order(10)
     void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
         new RotationOfKeys(cluster).rotate();
     }
 
     @Test
-    @Order(10)
+    @Order(11)
     void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
         cluster.configureShippedFailureDetector();
         new PowerFailure(cluster).survive();
     }
 
     @Test
-    @Order(11)
+    @Order(12)
     void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
         cluster.runWithShippedFailureDetector();
         new PlannedWork(cluster).freezeMachines();
     }
 
     @Test
-    @Order(12)
+    @Order(13)
     void whenTheWritersMachineIsLost_thenTheStandbyTakesOver() throws Exception {
         LostWritersMachine.takeOver(cluster);
     }

@@ -113,7 +113,7 @@ record RecoveryKeys(Site site, Optional<BucketKeys> keys) {
         if (Files.exists(file)) {
             List<String> missing = BucketKeyChanges.read(file).lackOf(needed.fingerprints());
             if (!missing.isEmpty()) {
-                throw new UserError(("%s lacks %s: move it away, and the recovery writes it from the" + " saved keys")
+                throw new UserError("%s lacks %s: move it away, and the recovery writes it from the saved keys"
                         .formatted(file, BucketKeys.inWords(missing)));
             }
         } else if (!Files.isWritable(Objects.requireNonNull(file.getParent()))) {

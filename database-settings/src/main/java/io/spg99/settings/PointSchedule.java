@@ -29,6 +29,9 @@ public record PointSchedule(int daily, int weekly, int monthly) {
 
     public static final String NONE = "none";
 
+    /** Comes before the day in the name of a point that has the state at the end of that day. */
+    public static final String END_OF = "end-of-";
+
     private static final Pattern PART = Pattern.compile("(daily|weekly|monthly)=(\\d{1,3})");
 
     /**

@@ -15,6 +15,7 @@ import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.settings.PointSchedule;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
@@ -35,8 +36,6 @@ public record Sources(Catalog catalog, Histories histories) {
 
     /** The restore point that {@code spg99 each} keeps while it migrates a template. */
     public static final String BEFORE_MIGRATION = "spg99_each";
-
-    private static final String END_OF = "end-of-";
 
     /** Returns the database that {@code from} names. */
     CompletionStage<DatabaseRow> named(Tenant tenant, From from) {
@@ -176,8 +175,8 @@ public record Sources(Catalog catalog, Histories histories) {
 
     private static Optional<LocalDate> dayInName(String name) {
         try {
-            return name.startsWith(END_OF)
-                    ? Optional.of(LocalDate.parse(name.substring(END_OF.length())))
+            return name.startsWith(PointSchedule.END_OF)
+                    ? Optional.of(LocalDate.parse(name.substring(PointSchedule.END_OF.length())))
                     : Optional.empty();
         } catch (DateTimeParseException e) {
             return Optional.empty();

@@ -153,7 +153,7 @@ public record PointPlan(Existing database) {
     /** Returns a name that no point of the database has. */
     public String freeName(Wanted wanted, Instant now) {
         boolean isEnd = schedule().firstEndAfter(wanted.moment().minusNanos(1)).equals(wanted.moment());
-        String plain = (isEnd ? "end-of-" : "after-") + PointSchedule.lastDay(wanted.moment());
+        String plain = (isEnd ? PointSchedule.END_OF : "after-") + PointSchedule.lastDay(wanted.moment());
         String name = plain;
         for (int number = 2; database.timelines().point(name, now).isPresent(); number++) {
             name = plain + "_" + number;

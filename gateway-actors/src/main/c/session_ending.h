@@ -127,7 +127,7 @@ send_next_token(void)
     send_login_end(digits);
 }
 
-/* Runs before the first ReadyForQuery. An older Gateway sends no such field. */
+/* Runs before the first ReadyForQuery. A Gateway of 0.6.0 sends no such field. */
 static void
 take_first_login(void)
 {

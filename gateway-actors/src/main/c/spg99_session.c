@@ -23,7 +23,6 @@
  *   shared      several clients. The library tracks prepared statements, channels and sequence values, and sends each
  *               change by itself; session_changes.h has the format.
  *   dedicated   one client. Only changed defaults matter to the Gateway.
- *   (absent)    an older Gateway, which asks for statements and channels, and does not carry sequence values.
  *
  * A shared backend also reports its login; session_login.h describes that. session_signals.h describes how a backend
  * asks the Gateway about the process ID of a client, and session_notifications.h what it says about a listener.
@@ -67,8 +66,6 @@ PG_MODULE_MAGIC;
 /* The same for the bytes of all settings. Each report repeats them, so this limits what one SET can cost. */
 #define MAX_SETTINGS (64 << 10)
 
-/* An older Gateway does not know the flag X, and expects its own limit. */
-#define MAX_SETTINGS_UNTRACKED (1 << 20)
 
 /* A longer default is not reported. Open sessions then get the new one. */
 #define MAX_DEFAULT 4096
@@ -318,7 +315,7 @@ collect_settings(void)
         obey(order);
     entries.length = 0;
     add_settings();
-    if (customs_left_out || entries.broken || entries.length > (tracked ? MAX_SETTINGS : MAX_SETTINGS_UNTRACKED))
+    if (customs_left_out || entries.broken || entries.length > MAX_SETTINGS)
     {
         too_much = true;
         now.hidden++;
@@ -591,7 +588,7 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
         now.asks++;
 }
 
-/* Only an older Gateway uses these values. They are this session's, so they say nothing about another role. */
+/* For sessions that have not used a backend yet. The values are this session's, so they say nothing about another role. */
 static void
 remember_default(struct config_generic *record)
 {

@@ -209,7 +209,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
             case GenerationCommand.LoginsSaved saved -> logins.onSaved(saved);
-            case GenerationCommand.LoginsKnown known -> logins.onSavedByPreviousRelease();
             case GenerationCommand.RunJobs order -> jobs.onOrder(order);
             case GenerationCommand.JobsSaved saved -> jobs.onSaved(saved);
             case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();

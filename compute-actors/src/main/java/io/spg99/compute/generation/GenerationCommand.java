@@ -28,13 +28,13 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
-    /** Store a prewarm list with all the blocks in use, for the standby. It needs format 13. No answer. */
+    /** Store a prewarm list with all the blocks in use, for the standby. No answer. */
     enum ShareWorkingSet implements GenerationCommand {
         INSTANCE
     }
 
     /**
-     * Tells a standby each second how far its timeline has come. It needs format 13. No answer.
+     * Tells a standby each second how far its timeline has come. No answer.
      *
      * @param end      the quorum position
      * @param sources  the Safekeepers that serve the WAL, best first
@@ -55,7 +55,7 @@ public sealed interface GenerationCommand extends ComputeMessage {
     /**
      * The newest snapshot ends there.
      *
-     * @param progress present if the Pageserver makes progress. An earlier release takes any repetition for that
+     * @param progress present if the Pageserver makes progress
      * @param plan     comes with the progress, unless the writer must make many checkpoints
      */
     record SnapshotPublished(Lsn end, Optional<ReplayCost> progress, Optional<SnapshotPlan> plan)
@@ -70,8 +70,8 @@ public sealed interface GenerationCommand extends ComputeMessage {
     }
 
     /**
-     * Make a checkpoint, at which a snapshot for a branch can end. Only a writer that reports the time of a recovery knows
-     * this command. Answer, if it serves: {@link GenerationEvent.Checkpointed}.
+     * Make a checkpoint, at which a snapshot for a branch can end. Answer, if it serves:
+     * {@link GenerationEvent.Checkpointed}.
      */
     enum Checkpoint implements GenerationCommand {
         INSTANCE
@@ -133,11 +133,6 @@ public sealed interface GenerationCommand extends ComputeMessage {
      * @param saved whether the catalog has that batch
      */
     record LoginsSaved(long batch, boolean saved) implements GenerationCommand {}
-
-    /** Answers {@link GenerationEvent.Logins} if either side is of the previous release. It does not tell a failure. */
-    enum LoginsKnown implements GenerationCommand {
-        INSTANCE
-    }
 
     /**
      * Claim and start the scheduled jobs that are due. Answer, if the generation serves: {@link GenerationEvent.Jobs}.

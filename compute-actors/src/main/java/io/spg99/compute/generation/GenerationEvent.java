@@ -13,7 +13,6 @@ import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /** What a generation reports to its owner. */
@@ -48,7 +47,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /**
      * PostgreSQL ended recovery on its TLI and takes connections: the Safekeepers may attach.
      *
-     * @param changesRoles whether the agent still has to apply shared roles; an earlier release does not send it
+     * @param changesRoles whether the agent still has to apply shared roles
      */
     record Accepting(int generation, WriterAddress writer, boolean changesRoles) implements GenerationEvent {
         public Accepting(int generation, WriterAddress writer) {
@@ -74,13 +73,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param readable where it takes connections that may read, once it does
      */
     record Followed(int generation, Lsn received, Lsn replayed, Optional<WriterAddress> readable)
-            implements GenerationEvent {
-        /** A node of the version before does not say it. */
-        @SuppressWarnings({"OptionalAssignedToNull", "ConstantValue"})
-        public Followed {
-            readable = readable == null ? Optional.empty() : readable;
-        }
-    }
+            implements GenerationEvent {}
 
     /**
      * It is ready for a HandOver, or cannot be: that takes longer then.
@@ -130,12 +123,11 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param memory  bytes that its processes have of their own, now; {@code shared_buffers} is not among them
      * @param misses  blocks that reads have waited for since it started
      * @param evicted blocks that its cache has given back since it started
-     * @param wantsSnapshot whether its cache or the time of a recovery needs a new snapshot; an earlier release does
-     *     not send it
-     * @param recovery the estimated time of a recovery; an earlier release does not send it
-     * @param checkpoint where the last checkpoint record begins; an earlier release does not send it
+     * @param wantsSnapshot whether its cache or the time of a recovery needs a new snapshot
+     * @param recovery the estimated time of a recovery
+     * @param checkpoint where the last checkpoint record begins
      * @param checkpointHangs whether the agent's checkpoint has been running for far too long
-     * @param walEnd the end of its WAL; empty until it has written some. An earlier release sends none of the last four
+     * @param walEnd the end of its WAL; empty until it has written some
      * @param localDisk bytes that it takes on its node's disk
      * @param heldBack why the node lets it use less than it wants, in the platform's words
      * @param withheldCpu about how much more processor time it would have used since it started, had the node let it
@@ -160,7 +152,6 @@ public sealed interface GenerationEvent extends ComputeMessage {
 
         public Load {
             heldBack = heldBack.map(reason -> MessageBounds.text(reason, HELD_BACK_BYTES));
-            withheldCpu = Objects.requireNonNullElse(withheldCpu, Duration.ZERO);
         }
 
         public Load(
@@ -268,12 +259,9 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * Of the roles in {@code scope}, exactly these may log in beside the owner. A generation sends all its logins once,
      * in batches, and then those that change. Answer: {@link GenerationCommand.LoginsSaved}.
      *
-     * <p>The previous release knows neither scope nor batch. It takes any list for the whole, and its answer is
-     * {@link GenerationCommand.LoginsKnown}.
-     *
-     * @param batch counts from 1; it is 0 if the sender is of the previous release
+     * @param batch counts from 1
      * @param subscribed whether the database has an enabled subscription
-     * @param subscriptions the names of those that have a source; an earlier release sends none
+     * @param subscriptions the names of those that have a source
      */
     record Logins(
             int generation,
@@ -285,8 +273,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
             implements GenerationEvent {
         public Logins {
             logins = List.copyOf(logins);
-            scope = Objects.requireNonNullElse(scope, LoginScope.ALL);
-            subscriptions = List.copyOf(Objects.requireNonNullElse(subscriptions, List.of()));
+            subscriptions = List.copyOf(subscriptions);
         }
 
         /** The subscriptions are not named. */
@@ -299,16 +286,8 @@ public sealed interface GenerationEvent extends ComputeMessage {
             this(generation, logins, scope, batch, false);
         }
 
-        /** All logins, as the previous release sends them. */
-        public Logins(int generation, List<Login> logins) {
-            this(generation, logins, LoginScope.ALL, 0);
-        }
-
-        /** The answer that the sender understands. */
         public GenerationCommand answer(boolean saved) {
-            return batch == 0
-                    ? GenerationCommand.LoginsKnown.INSTANCE
-                    : new GenerationCommand.LoginsSaved(batch, saved);
+            return new GenerationCommand.LoginsSaved(batch, saved);
         }
     }
 
@@ -345,7 +324,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *
      * @param orderly true if the server shut down cleanly on request
      * @param reason  what happened, for {@code last_error} and the log; no secrets
-     * @param lacksBuild whether the node lacks the timeline's PostgreSQL build; an earlier release does not send it
+     * @param lacksBuild whether the node lacks the timeline's PostgreSQL build
      */
     record Ended(int generation, boolean orderly, String reason, boolean lacksBuild) implements GenerationEvent {
 

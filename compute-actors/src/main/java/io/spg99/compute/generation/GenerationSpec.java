@@ -25,10 +25,10 @@ import java.util.OptionalInt;
  *                     this writer
  * @param wantedSince  when its first client began to wait, if that is known; a tenant's generations start in this order
  * @param previous     no generation between this number and {@code generation} has written; a lower value than 1 means
- *                     that this is not known, as in a message from an earlier release
+ *                     that this is not known
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
  * @param logical      whether the server has logical replication
- * @param limits       the limits with which the server starts; a message from an earlier release has none
+ * @param limits       the limits with which the server starts
  * @param locale       the text of a {@link io.spg99.storage.agent.ServerLocale}
  * @param libraries    the sorted names of the database's {@code preload_libraries}
  * @param standby      whether the candidate is the database's standby, which follows for as long as the writer runs
@@ -78,7 +78,6 @@ public record GenerationSpec(
 
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
-        limits = Objects.requireNonNullElse(limits, WriteLimits.NONE);
         libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
     }
 

@@ -36,7 +36,6 @@ final class LoginReader {
     /** More files than this are left for the next batch. */
     private static final int MAX_FILES = 1000;
 
-    /** The previous release sends and expects one list of at most this many logins. */
     private static final int MAX_PAGE_LOGINS = 1000;
 
     /** Artery drops a message of more than 256 KiB. */

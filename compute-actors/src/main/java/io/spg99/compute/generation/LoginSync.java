@@ -137,14 +137,6 @@ final class LoginSync {
         }
     }
 
-    /** Such an owner takes any batch for all logins. The position stays, so it only ever gets the first page. */
-    void onSavedByPreviousRelease() {
-        mayRunWorkers = true;
-        if (sent.isPresent()) {
-            releaseSessions(takeSent());
-        }
-    }
-
     void onSessionsReleased() {
         readIfIdle();
     }

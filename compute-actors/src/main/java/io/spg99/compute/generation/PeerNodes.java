@@ -42,7 +42,7 @@ public interface PeerNodes {
         return Optional.empty();
     }
 
-    /** Returns what another node has last reported of its memory. An earlier release reports nothing. */
+    /** Returns what another node has last reported of its memory. */
     default Optional<Room> room(Address node) {
         return Optional.empty();
     }

@@ -18,7 +18,7 @@ import java.time.Duration;
  * @param maxWalSizeMb      max_wal_size, in MB: how much WAL between two checkpoints
  * @param checkpointTimeout checkpoint_timeout
  * @param cacheLimitMb      local disk for the read-through cache, in MB
- * @param tempFileLimitMb   temp_file_limit, in MB; 0 where a node of an earlier version has sent the profile
+ * @param tempFileLimitMb   temp_file_limit, in MB; 0 for no limit
  */
 public record Profile(
         String name,

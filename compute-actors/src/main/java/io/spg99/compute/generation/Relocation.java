@@ -50,7 +50,7 @@ public interface Relocation {
         return false;
     }
 
-    /** Returns true if the generation's node understands {@link GenerationCommand.LastUsed}. */
+    /** Returns true if the generation's node counts memory, and so needs {@link GenerationCommand.LastUsed}. */
     default boolean countsMemory(String databaseId, int generation) {
         return false;
     }

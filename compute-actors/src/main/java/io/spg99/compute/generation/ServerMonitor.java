@@ -175,7 +175,7 @@ final class ServerMonitor {
         cache = sampled.cache();
         adjustMaxWalSize();
         WritePace pace = pacing.pace();
-        // Beyond that bound a snapshot is due anyway, and the answers of an earlier release would count as progress.
+        // Beyond that bound a snapshot is due anyway.
         boolean cacheIsFull = !pace.isBeyondLagBound() && node.files().needsSnapshotAfter(spec, progress.snapshot());
         // Scattered updates change many blocks with too little WAL for PostgreSQL to make a checkpoint by itself.
         if (pace.needsCheckpoint(plan()) || (cacheIsFull && !checkpointed)) {

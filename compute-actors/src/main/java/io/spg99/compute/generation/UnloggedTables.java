@@ -67,7 +67,7 @@ final class UnloggedTables {
     static boolean convertOnce(Connection agent, GenerationSpec spec, Path socket, Duration wait) throws SQLException {
         boolean marked = !Statements.column(agent, "SELECT nspname FROM pg_namespace WHERE nspname = '" + MARK + "'")
                 .isEmpty();
-        // An earlier release can have run the database after the mark, during an upgrade or after going back.
+        // Release 0.6.0 can have run the database after the mark, during an upgrade or after going back.
         if (marked && !spec.wasConfiguredBefore(FIRST_CONVERTING_VERSION)) {
             return true;
         }

@@ -4,7 +4,6 @@ import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -19,8 +18,7 @@ import java.util.Optional;
  * @param succeeded how many runs have succeeded since the last report
  * @param failures a sentence for each run that has failed since then, without the tenant's data
  * @param problem why the poll has failed
- * @param recovered the jobs that have succeeded since the last report, after a failed run. A writer of an earlier
- *     release does not send this field
+ * @param recovered the jobs that have succeeded since the last report, after a failed run
  */
 public record JobReport(
         Optional<Instant> next,
@@ -38,7 +36,7 @@ public record JobReport(
         delays = List.copyOf(delays);
         failures = List.copyOf(failures);
         problem = problem.map(MessageBounds::text);
-        recovered = List.copyOf(Objects.requireNonNullElse(recovered, List.of()));
+        recovered = List.copyOf(recovered);
     }
 
     /** No job has recovered. */

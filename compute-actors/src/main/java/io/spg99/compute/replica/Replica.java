@@ -16,7 +16,6 @@ import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -62,14 +61,13 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
      * @param end      the quorum position
      * @param sources  the Safekeepers that serve the WAL, best first
      * @param snapshot the end of the newest snapshot
-     * @param lastUsed when a session last needed a replica; empty if it must not stop early, and from an earlier release
+     * @param lastUsed when a session last needed a replica; empty if it must not stop early
      */
     public record Renew(Lsn end, List<WalSource> sources, Lsn snapshot, Optional<Instant> lastUsed)
             implements Command, ComputeMessage {
 
         public Renew {
             sources = List.copyOf(sources);
-            lastUsed = Objects.requireNonNullElse(lastUsed, Optional.empty());
         }
 
         public Renew(Lsn end, List<WalSource> sources, Lsn snapshot) {

@@ -7,7 +7,6 @@ import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -20,7 +19,7 @@ public sealed interface ReplicaEvent extends ComputeMessage {
      * The first event. The replica is starting, and takes commands.
      *
      * @param awaitsTransaction it keeps up with the WAL, but admits no session until a transaction with more than 64
-     *     subtransactions has ended. It repeats this event every second meanwhile, which an earlier release ignores.
+     *     subtransactions has ended. It repeats this event every second meanwhile.
      */
     record Begun(String id, ActorRef<Replica.Command> replica, boolean awaitsTransaction) implements ReplicaEvent {
 
@@ -32,14 +31,13 @@ public sealed interface ReplicaEvent extends ComputeMessage {
     /**
      * The server has answered a query. The first report comes when it has all commits from before its start.
      *
-     * @param heldBack why its node lets it use less than it wants; an earlier release does not send it
+     * @param heldBack why its node lets it use less than it wants
      */
     record Replayed(String id, WriterAddress address, Lsn received, Lsn replayed, Optional<String> heldBack)
             implements ReplicaEvent {
 
         public Replayed {
-            heldBack = Objects.requireNonNullElse(heldBack, Optional.<String>empty())
-                    .map(reason -> MessageBounds.text(reason, GenerationEvent.Load.HELD_BACK_BYTES));
+            heldBack = heldBack.map(reason -> MessageBounds.text(reason, GenerationEvent.Load.HELD_BACK_BYTES));
         }
 
         public Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) {

@@ -54,7 +54,7 @@ final class LocalRoles {
             return agreed.get(FORMER_ID).orElse(id);
         }
 
-        /** Release 0.3.0 has left a role over under its own name. */
+        /** A mark that release 0.3.0 has stored leaves a role over under its own name. */
         boolean hasKeptItsName() {
             return id.isEmpty() && agreed.get(FORMER_ID).isEmpty();
         }

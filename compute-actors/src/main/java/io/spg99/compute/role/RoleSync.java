@@ -101,7 +101,7 @@ final class RoleSync {
         Set<String> names = new HashSet<>(request.share());
         wanted.roles().forEach(role -> names.add(role.name()));
         local.readRoles(agent, server.tenantUser(), names, wanted.status().keepsOwn() ? MOST_ROLES : 0);
-        Map<Long, Optional<String>> kept = keep(request.keep());
+        Map<Long, Optional<String>> kept = keep();
         if (!wanted.status().isolated()) {
             send(
                     request.share(),
@@ -113,12 +113,9 @@ final class RoleSync {
         }
     }
 
-    /** Returns the former ID of each role that becomes the database's own. Only an older control node names any. */
-    private Map<Long, Optional<String>> keep(List<String> names) {
+    /** Returns the former ID of each role that becomes the database's own. */
+    private Map<Long, Optional<String>> keep() {
         Set<Long> oids = new HashSet<>(local.labelled());
-        local.oidsById().values().stream()
-                .filter(oid -> names.contains(local.role(oid).name()))
-                .forEach(oids::add);
         Map<Long, Optional<String>> kept = oids.stream().collect(Collectors.toMap(oid -> oid, local::idOf));
         oids.forEach(local::makeOwn);
         return kept;

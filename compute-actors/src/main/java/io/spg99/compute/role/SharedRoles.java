@@ -31,7 +31,7 @@ public final class SharedRoles {
 
     /**
      * @param share the names of the database's own roles that become shared ones
-     * @param keep the names of shared roles that become its own
+     * @param keep always empty, but a node of 0.6.0 cannot read a request without it
      */
     public record Request(List<String> share, List<String> keep) {
         public static final Request NONE = new Request(List.of(), List.of());

@@ -20,10 +20,7 @@ record SlotSession(Connection connection) {
 
     private static final String WAL2JSON = "wal2json";
 
-    /**
-     * An older node would load wal2json without the wrapper that ends decoding at the quorum's position. It finds no
-     * library of this name, so it keeps the slot and refuses its consumers.
-     */
+    /** The table of slots has that plugin under this name. */
     private static final String STORED_WAL2JSON = "wal2json_needs_a_newer_node";
 
     /** The attempts follow each other faster than a consumer can connect again, and take about a second. */

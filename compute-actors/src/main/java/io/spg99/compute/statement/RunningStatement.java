@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param waitsFor             what PostgreSQL says that it waits for, like {@code Lock: transactionid}
  * @param text                 of the statement, without secrets
  * @param blockedBy            the processes that hold the lock that it waits for, or wait for it earlier; 0 stands for
- *                             a prepared transaction. An earlier release sends none.
+ *                             a prepared transaction
  */
 public record RunningStatement(
         String id,
@@ -36,7 +36,7 @@ public record RunningStatement(
     private static final int MOST_BLOCKERS = 100;
 
     public RunningStatement {
-        blockedBy = blockedBy == null ? List.of() : MessageBounds.first(blockedBy, MOST_BLOCKERS);
+        blockedBy = MessageBounds.first(blockedBy, MOST_BLOCKERS);
     }
 
     public RunningStatement(

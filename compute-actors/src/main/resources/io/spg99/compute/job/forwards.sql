@@ -1,4 +1,4 @@
--- Release 0.4.0 has these functions in the schema cron, and its agent calls them there. Each now passes its call on.
+-- An extension that release 0.4.0 has created has these functions in the schema cron. Each now passes its call on.
 DO $$
 DECLARE
     f pg_proc;

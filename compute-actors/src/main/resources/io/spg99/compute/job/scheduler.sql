@@ -1,5 +1,5 @@
 -- What the agent calls, in a session of the extension's owner (JobTables.java). It passes the time, so tests can too.
--- An earlier release calls these functions through forwards.sql after a rollback, so their signatures must stay.
+-- Databases store these functions, and release 0.6.0 calls them too, so their signatures must stay.
 
 ALTER TABLE cron.job_plan
     -- A plan that was made in the future shows that the clock has been set back.
@@ -94,8 +94,8 @@ DECLARE
     renamed bigint[];
 BEGIN
     PERFORM cron_internal.enable_triggers_always();
-    -- Earlier releases have only the runs to tell which times have passed. A run starts within a minute of its due time,
-    -- unless its message names that time. The plan may be of any age, so it is checked once.
+    -- A plan that was stored without these columns has only the runs to tell which times have passed. A run starts
+    -- within a minute of its due time, unless its message names that time. The plan may be of any age, so it is checked once.
     UPDATE cron.job_plan p SET planned_at = 'infinity', ran = (
         SELECT coalesce(range_agg(tstzrange(coalesce(late, start_time - interval '1 minute'), coalesce(late, start_time), '[]')), '{}')
             + multirange(tstzrange('-infinity', least(at, p.next_at - interval '1 ms'), '[]'))

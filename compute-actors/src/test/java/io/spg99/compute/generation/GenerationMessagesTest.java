@@ -32,8 +32,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -128,7 +126,6 @@ public class GenerationMessagesTest {
                 GenerationCommand.Attend.INSTANCE,
                 new GenerationCommand.LastUsed(Optional.of(Instant.EPOCH)),
                 GenerationCommand.Measure.INSTANCE,
-                GenerationCommand.LoginsKnown.INSTANCE,
                 new GenerationCommand.LoginsSaved(7, true),
                 new GenerationCommand.LookAtStatements(List.of("12.34")),
                 new GenerationCommand.RunJobs(3, Instant.EPOCH),
@@ -236,77 +233,11 @@ public class GenerationMessagesTest {
                                 "SELECT 1",
                                 List.of(0, 11))),
                         Map.of("12.34", true)),
+                new GenerationEvent.Ended(4, false, "failed", true),
                 new GenerationEvent.Ended(4, true, "stopped on request"));
         assertEquals(
                 new GenerationEvent.HandOverPrepared(4, Optional.empty()),
                 copy(new GenerationEvent.HandOverPrepared(4, Optional.empty())));
-    }
-
-    /** What the previous release has of {@link GenerationEvent.Logins}. */
-    record PreviousLogins(int generation, List<GenerationEvent.Login> logins) implements ComputeMessage {}
-
-    @Test
-    void givenLoginsBetweenTwoReleases_thenEachReadsThoseOfTheOtherAsAWholeList() throws Exception {
-        List<GenerationEvent.Login> logins = List.of(new GenerationEvent.Login("reader", "v", Optional.empty()));
-        GenerationEvent.Logins fromPrevious = readAs(new PreviousLogins(4, logins), GenerationEvent.Logins.class);
-        assertEquals(new GenerationEvent.Logins(4, logins), fromPrevious);
-        assertEquals(GenerationCommand.LoginsKnown.INSTANCE, fromPrevious.answer(true));
-        assertEquals(
-                new PreviousLogins(4, logins),
-                readAs(new GenerationEvent.Logins(4, logins, LoginScope.ALL, 1), PreviousLogins.class));
-    }
-
-    record PreviousStatement(String id, int process, Instant startedAt) {}
-
-    record PreviousRunning(int generation, List<PreviousStatement> statements, Map<String, Boolean> cancelled)
-            implements ComputeMessage {}
-
-    @Test
-    void givenARunningStatementOfThePreviousRelease_thenNothingBlocksIt() {
-        PreviousRunning previous =
-                new PreviousRunning(4, List.of(new PreviousStatement("1.2", 1, Instant.EPOCH)), Map.of());
-        GenerationEvent.Running read = readAs(previous, GenerationEvent.Running.class);
-        assertEquals(List.of(), read.statements().getFirst().blockedBy());
-        assertEquals(previous, readAs(read, PreviousRunning.class));
-    }
-
-    record PreviousPublished(Lsn end) implements ComputeMessage {}
-
-    record PreviousLoad(int generation, Duration cpu, long memory, long misses, long evicted)
-            implements ComputeMessage {}
-
-    @Test
-    void givenTheCostOfAReplay_thenThePreviousReleaseIgnoresIt_andSendsNone() {
-        assertEquals(
-                new PreviousPublished(END),
-                readAs(
-                        new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),
-                        PreviousPublished.class));
-        assertEquals(
-                new GenerationCommand.SnapshotPublished(END),
-                readAs(new PreviousPublished(END), GenerationCommand.SnapshotPublished.class));
-        assertEquals(
-                new GenerationEvent.Load(4, Duration.ZERO, 1, 2, 3),
-                readAs(new PreviousLoad(4, Duration.ZERO, 1, 2, 3), GenerationEvent.Load.class));
-    }
-
-    record PreviousEnded(int generation, boolean orderly, String reason) implements ComputeMessage {}
-
-    @Test
-    void givenAMissingBuild_thenThePreviousReleaseReadsTheEnd_andItsOwnEndsLackNoBuild() {
-        GenerationEvent.Ended ended = new GenerationEvent.Ended(4, false, "failed", true);
-        PreviousEnded previous = new PreviousEnded(4, false, "failed");
-        assertEquals(ended, readAs(ended, GenerationEvent.Ended.class));
-        assertEquals(previous, readAs(ended, PreviousEnded.class));
-        assertEquals(new GenerationEvent.Ended(4, false, "failed"), readAs(previous, GenerationEvent.Ended.class));
-    }
-
-    private static <T> T readAs(ComputeMessage message, Class<T> type) {
-        Serialization serialization = SerializationExtension.get(KIT.system());
-        int serializer = serialization.findSerializerFor(message).identifier();
-        return type.cast(serialization
-                .deserialize(serialization.serialize(message).get(), serializer, type.getName())
-                .get());
     }
 
     @Test

@@ -298,13 +298,7 @@ class LoginSyncTest {
     }
 
     @Test
-    void givenACatalogThatFails_thenTheBatchIsSentAgain_andAnOwnerOfThePreviousReleaseGetsWholeLists()
-            throws Exception {
-        answer = logins -> {
-            assertEquals(LoginScope.ALL, logins.scope());
-            save(logins);
-            return GenerationCommand.LoginsKnown.INSTANCE;
-        };
+    void givenACatalogThatFails_thenTheBatchIsSentAgain() throws Exception {
         assertLoginsAfter("CREATE USER a PASSWORD 'x'", "a");
         assertLoginsAfter("CREATE USER b PASSWORD 'x'", "a b");
 

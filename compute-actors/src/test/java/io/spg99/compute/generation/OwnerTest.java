@@ -235,11 +235,12 @@ class OwnerTest {
                     throw new IllegalStateException(e);
                 }
             });
-            GenerationEvent.Login login = awaitLogins(generation, 1).logins().getFirst();
+            GenerationEvent.Logins batch = awaitLogins(generation, 1);
+            GenerationEvent.Login login = batch.logins().getFirst();
             assertEquals("Login[role=reader]", login.toString());
             assertTrue(login.verifier().startsWith("SCRAM-SHA-256$"));
             assertEquals(4_102_444_800L, login.validUntil().orElseThrow());
-            generation.actor.tell(GenerationCommand.LoginsKnown.INSTANCE);
+            generation.actor.tell(batch.answer(true));
             creating.join();
             try (Connection reader = TestClients.connect(writer, database.platform.gateway(), "app", "reader")) {
                 assertEquals("1", ask(reader, "SELECT n FROM t"));
@@ -258,7 +259,7 @@ class OwnerTest {
             if (logins.logins().size() == number) {
                 return FishingOutcomes.complete();
             }
-            generation.actor.tell(GenerationCommand.LoginsKnown.INSTANCE);
+            generation.actor.tell(logins.answer(true));
             return FishingOutcomes.continueAndIgnore();
         });
         return (GenerationEvent.Logins) seen.getLast();

@@ -640,8 +640,8 @@ class WriteLimitsTest {
             }
             assertArrayEquals(new byte[4 * Long.BYTES], Arrays.copyOf(Files.readAllBytes(pace), 4 * Long.BYTES));
 
-            // This is how an earlier release reports progress.
-            Runnable progress = () -> lagged.actor.tell(new GenerationCommand.SnapshotPublished(lagging.base.end()));
+            Runnable progress = () -> lagged.actor.tell(new GenerationCommand.SnapshotPublished(
+                    lagging.base.end(), Optional.of(ReplayCost.ASSUMED), Optional.empty()));
             await(() -> {
                 progress.run();
                 return word(pace, 0) > 0;

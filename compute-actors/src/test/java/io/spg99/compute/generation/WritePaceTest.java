@@ -144,13 +144,13 @@ class WritePaceTest {
     }
 
     @Test
-    void givenARepeatedSnapshot_thenItIsProgressOnlyFromAnEarlierRelease() {
+    void givenARepeatedSnapshot_thenItIsNoProgress() {
         Instant now = Instant.ofEpochSecond(1_800_000_000);
         Instant later = now.plusSeconds(60);
         Lsn end = new Lsn(MIB);
         SnapshotProgress started = SnapshotProgress.NONE.after(now, end, Optional.empty());
         assertFalse(started.isAdvancing(now));
-        assertTrue(started.after(later, end, Optional.empty()).isAdvancing(later));
+        assertFalse(started.after(later, end, Optional.empty()).isAdvancing(later));
 
         SnapshotProgress current = started.after(now, end, Optional.of(ReplayCost.ASSUMED));
         assertTrue(current.isAdvancing(now));

@@ -107,7 +107,7 @@ class CronUpdateTest {
     }
 
     @Test
-    void theAgentOfTheEarlierReleaseCanStillRunJobs() throws IOException {
+    void itsFunctionsInTheSchemaCronPassTheirCallsOn() throws IOException {
         assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
 
         assertEquals("f\n1|SELECT\n\n1|SELECT\n1|\nsucceeded\nfailed", as(TENANT, """

@@ -17,8 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes the calls of {@code pg_cancel_backend} and {@code pg_terminate_backend} that name a client of one Gateway, and
- * that clients of other Gateways have made. It has no state, and ends when its Gateway leaves the cluster. Callers find
- * it through the Receptionist, so they send nothing to a Gateway of an older release.
+ * that clients of other Gateways have made. It has no state, and ends when its Gateway leaves the cluster.
  *
  * <pre>
  * Deliver -- Outcome

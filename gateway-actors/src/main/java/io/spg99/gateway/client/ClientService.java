@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Answers questions about the clients of one Gateway. It has no state, and ends when its Gateway leaves the cluster. No
- * question reaches a database. Callers find these actors through the Receptionist, so they send nothing to a Gateway of
- * an older release.
+ * question reaches a database.
  *
  * <pre>
  * ListClients -- Listed
@@ -56,7 +55,7 @@ public final class ClientService {
     /**
      * @param clients in the order of their IDs
      * @param total also counts the clients of other pages
-     * @param recent only for one database; an earlier release sends none
+     * @param recent only for one database
      */
     @JsonInclude(JsonInclude.Include.NON_ABSENT)
     public record Listed(List<ConnectedClient> clients, int total, Optional<Recent> recent) implements GatewayMessage {

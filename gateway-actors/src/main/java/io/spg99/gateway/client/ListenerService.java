@@ -17,8 +17,6 @@ import org.apache.pekko.pattern.Patterns;
 /**
  * Tells one Gateway that a database has a new writer. A Gateway whose clients only wait for notifications holds no lease
  * while the database sleeps, so it would not learn that a job or another Gateway's client has woken it.
- *
- * <p>This is apart from {@link ClientService}, because the Gateways of earlier releases have that one.
  */
 public final class ListenerService {
 

@@ -53,7 +53,7 @@ public sealed interface LeaseCommand extends GatewayMessage {
      * @param freeze  number of the freeze
      * @param running transactions
      * @param pinned  sessions that hold something that only their server connection has
-     * @param listens whether a listener waits for the word that all Gateways have drained; false from an earlier release
+     * @param listens whether a listener waits for the word that all Gateways have drained; false from release 0.6.0
      */
     record Draining(String gateway, int generation, int freeze, int running, int pinned, boolean listens)
             implements LeaseCommand {}

@@ -38,13 +38,7 @@ public sealed interface LeaseEvent extends GatewayMessage {
             Duration limit,
             Optional<ActorRef<LeaseCommand.Draining>> askedBy,
             boolean allDrained)
-            implements LeaseEvent {
-        /** A node of the version before does not name anybody. */
-        @SuppressWarnings({"OptionalAssignedToNull", "ConstantValue"})
-        public Frozen {
-            askedBy = askedBy == null ? Optional.empty() : askedBy;
-        }
-    }
+            implements LeaseEvent {}
 
     /** Transactions may begin again, whatever was said of this freeze or an earlier one. */
     record Resumed(int generation, int freeze) implements LeaseEvent {}

@@ -1,14 +1,10 @@
 package io.spg99.gateway.lease;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Optional;
 
 /**
  * Where a writer takes connections.
- *
- * <p>The socket is sent under another name than before format 7. An older node cannot send the socket's secret, and
- * uses TLS because it does not see the field.
  *
  * @param host, port TLS, with the Gateway's client certificate
  * @param socket     path of its Unix socket, for a Gateway on the same machine; whether that is so shows when it looks
@@ -16,7 +12,7 @@ import java.util.Optional;
 public record WriterLocation(
         String host,
         int port,
-        @JsonProperty("securedSocket") @JsonAlias("socket") Optional<String> socket) {
+        @JsonProperty("securedSocket") Optional<String> socket) {
 
     /** For who is on another machine. */
     public WriterLocation fromAfar() {

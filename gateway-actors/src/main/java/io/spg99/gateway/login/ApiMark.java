@@ -12,7 +12,7 @@ import java.util.Optional;
  * from the Gateway, and none of a result that it refuses, so the API counts the egress and the Gateway does not.
  *
  * <p>The mark is secret so that no client can exempt its own traffic or claim another address. It travels as a
- * protocol option, which an older Gateway declines without passing it to PostgreSQL.
+ * protocol option.
  */
 public final class ApiMark {
 

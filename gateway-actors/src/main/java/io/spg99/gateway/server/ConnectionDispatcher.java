@@ -450,13 +450,12 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         otherPools.forEach(pool -> pool.dispatcher().applyNewDefaults(role, replaced));
     }
 
-    /** Where backends report their logins, each session and each connection finds out what has changed for its role. */
+    /** Connections, and the sessions that have used one, find out from the reports of logins what has changed. */
     private void applyNewDefaults(ClientRole role, Map<String, String> replaced) {
         context.shared().values().forgetWelcomes();
         sessions.stream()
                 .filter(session -> session.status().role().name().equals(role.name()))
                 .forEach(session -> session.keepDefaults(replaced));
-        connections.retireIf(server -> server.login().report().isEmpty());
     }
 
     /** A new login of this role would differ from this one, so all connections that have it are closed. */

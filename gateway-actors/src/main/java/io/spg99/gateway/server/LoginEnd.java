@@ -17,7 +17,7 @@ final class LoginEnd {
 
     private Optional<TemporaryLogin> login;
 
-    /** Empty if the backend takes no order, because it is dedicated or its server is of an older release. */
+    /** Empty if the backend takes no order, because it is dedicated or its server is of release 0.6.0. */
     private String token = "";
 
     private boolean ended;

@@ -77,7 +77,7 @@ final class ServerConnection implements BackendConnection.Listener {
     private static final SqlError NOT_READ_ONLY = new SqlError(
             "0A000",
             "the writer cannot enforce a read-only session, and no replica serves this one",
-            "Its node runs an older release. Use a DSN that may write.");
+            "Its node lacks the library spg99_read_only. Use a DSN that may write.");
 
     /** Without the report, a client could get the settings, locks or sequence values that another one has left. */
     private static final SqlError NO_REPORT = new SqlError(

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /** What is known about the login of one shared server connection, and when it was last known to be current. */
 final class ServerLogin {
 
-    /** Empty for a dedicated connection, and if the server is of a release that does not report logins. */
+    /** Empty for a dedicated connection. */
     private Optional<LoginReport> report = Optional.empty();
 
     private Settings triggered = Settings.NONE;
@@ -19,7 +19,7 @@ final class ServerLogin {
     private boolean doubted;
     private boolean outdated;
 
-    /** @param settings what login triggers have set, which only the server of an earlier release runs here */
+    /** @param settings what login triggers have set, which only a server of release 0.6.0 runs here */
     void reported(LoginReport first, Settings settings) {
         report = Optional.of(first);
         triggered = settings;

@@ -57,7 +57,7 @@ public record BackendReport(
     private static final Pattern NUMBER = Pattern.compile("([a-z]+)=([0-9]+)");
     private static final Pattern PROCESS_ID_READS = Pattern.compile(VERSION + "(?:[a-z]+=[0-9]+ )*?pid=([0-9]{1,18}) ");
 
-    /** Returns how often the backend's clients have called {@code pg_backend_pid}. An older library reports zero. */
+    /** Returns how often the backend's clients have called {@code pg_backend_pid}. */
     public static long processIdReads(String text) {
         Matcher count = PROCESS_ID_READS.matcher(text);
         return count.lookingAt() ? Long.parseLong(count.group(1)) : 0;

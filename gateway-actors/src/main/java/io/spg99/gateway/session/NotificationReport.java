@@ -19,7 +19,7 @@ public record NotificationReport(long previous, long commits, boolean last) {
     /** The parameter that has the report. No client is shown it. */
     public static final String PARAMETER = "spg99.notifications";
 
-    /** The server of an earlier release reports nothing. */
+    /** A server of release 0.6.0 reports nothing. */
     public static final NotificationReport NONE = new NotificationReport(0, 0, false);
 
     private static final Pattern FORMAT = Pattern.compile("(\\d{1,10}) (\\d{1,18})( last)?");

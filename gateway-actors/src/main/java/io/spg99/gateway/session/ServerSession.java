@@ -44,8 +44,8 @@ public final class ServerSession {
     }
 
     /**
-     * Whether its backend sends each change of statements, channels and sequence values. A server of format 2 does not,
-     * and neither does a PostgreSQL that was built with assertions.
+     * Whether its backend sends each change of statements, channels and sequence values. A PostgreSQL that was built
+     * with assertions does not.
      */
     public boolean tracks() {
         return report.tracks();

@@ -1,8 +1,5 @@
 package io.spg99.gateway.lease;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
-import io.spg99.gateway.GatewayMessage;
 import io.spg99.gateway.cancel.CancelRelay;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,38 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.Test;
 
 /** Leases and cancel requests are spoken of between nodes: every message survives the wire. */
 class LeaseMessagesTest {
-
-    /** As nodes of an earlier version have it. */
-    record AcquireWithoutTime(String gateway, boolean onlyIfAwake, ActorRef<LeaseEvent> replyTo)
-            implements GatewayMessage {}
-
-    @Test
-    void givenANodeThatKnowsNoTimeInAnAcquire_thenEachUnderstandsTheOther() {
-        ActorTestKit actors = ActorTestKit.create();
-        try {
-            ActorRef<LeaseEvent> replyTo = actors.<LeaseEvent>createTestProbe().ref();
-            Serialization wire = SerializationExtension.get(actors.system());
-            AcquireWithoutTime without = new AcquireWithoutTime("gw", false, replyTo);
-            LeaseCommand.Acquire with = new LeaseCommand.Acquire("gw", false, Optional.of(Instant.now()), replyTo);
-
-            assertEquals(
-                    without,
-                    wire.deserialize(wire.serialize(with).get(), AcquireWithoutTime.class)
-                            .get());
-            assertEquals(
-                    new LeaseCommand.Acquire("gw", replyTo),
-                    wire.deserialize(wire.serialize(without).get(), LeaseCommand.Acquire.class)
-                            .get());
-        } finally {
-            actors.shutdownTestKit();
-        }
-    }
 
     @Test
     void givenEveryMessage_whenSerializedAndBack_thenItIsTheSame() {

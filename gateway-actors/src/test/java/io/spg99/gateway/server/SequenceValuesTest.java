@@ -18,7 +18,6 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
@@ -204,30 +203,5 @@ class SequenceValuesTest extends TwoServerConnections {
         Connection client = connectWith("options", "-c spg99.pool_mode=session");
         execute(client, "CREATE SEQUENCE of_a_session START 7; SELECT nextval('of_a_session')");
         assertEquals("7", query(client, "SELECT lastval()"));
-    }
-
-    @Test
-    void givenAGatewayOfThePreviousRelease_thenTheLibrarySendsItNothingNew() throws Exception {
-        try (RawClient older = new RawClient(postgres.port())) {
-            older.startup(
-                            3 << 16,
-                            Map.of(
-                                    "user",
-                                    TestPostgres.USER,
-                                    "database",
-                                    TestPostgres.DATABASE,
-                                    "spg99.session_report",
-                                    "on"))
-                    .awaitReady()
-                    .query("CREATE SEQUENCE of_older; SELECT nextval('of_older'); PREPARE p AS SELECT; LISTEN c");
-            List<String> parameters = new ArrayList<>();
-            for (String message = older.message(); !message.startsWith("Z"); message = older.message()) {
-                if (message.startsWith("S")) {
-                    parameters.add(message);
-                }
-            }
-            assertEquals(
-                    List.of("Sspg99.session\n1 ask=2 defaults=0 sequence=0 hidden=0 load=0 flags= \n"), parameters);
-        }
     }
 }

@@ -31,7 +31,7 @@ final class TestPostgres {
     /** The library spg99_session that the server loads. */
     enum Library {
         CURRENT,
-        /** It knows neither the parameter that turns tracking on nor that for login triggers, like that of format 2. */
+        /** It knows neither the parameter that turns tracking on nor that for login triggers. */
         WITHOUT_TRACKING,
         NONE
     }

@@ -30,7 +30,6 @@ import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -170,7 +169,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /**
      * @param force also while client connections are active
-     * @param purge the data is not kept; an earlier release sends no such field, and keeps no data
+     * @param purge the data is not kept
      * @param dropped SQL asks, so the data is kept for the {@linkplain DeletionPolicy#shortPeriod short period}
      * @param sentAt when the request was first sent, if this is a repetition, which must not undo a later undelete
      */
@@ -232,8 +231,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         private static final int MOST_EXTENSIONS = 1000;
 
         public Restore {
-            // An earlier release sends no list.
-            extensions = MessageBounds.first(Objects.requireNonNullElse(extensions, List.of()), MOST_EXTENSIONS);
+            extensions = MessageBounds.first(extensions, MOST_EXTENSIONS);
         }
 
         public Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo) {

@@ -8,7 +8,6 @@ import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /** What a Database actor answers. */
@@ -18,7 +17,7 @@ public sealed interface DatabaseReply extends LifecycleMessage {
      * The request was executed, or its work has begun.
      *
      * @param sequence number of the event that {@code view} was made after
-     * @param operation the branch, restore or move that the request has begun; an earlier release sends none
+     * @param operation the branch, restore or move that the request has begun
      */
     record Accepted(DatabaseView view, long sequence, Optional<LongOperation> operation) implements DatabaseReply {
 
@@ -28,8 +27,6 @@ public sealed interface DatabaseReply extends LifecycleMessage {
     }
 
     /**
-     * An earlier release may send only the view.
-     *
      * @param keptFor  how long a deletion by the API would keep the data
      * @param recovery the estimated time of a recovery of a running database
      * @param jobs     a sentence for each scheduled job that keeps the database awake
@@ -43,7 +40,7 @@ public sealed interface DatabaseReply extends LifecycleMessage {
             Optional<CurrentLoad> load)
             implements DatabaseReply {
         public Described {
-            jobs = List.copyOf(Objects.requireNonNullElse(jobs, List.of()));
+            jobs = List.copyOf(jobs);
         }
 
         public Described(
@@ -77,7 +74,7 @@ public sealed interface DatabaseReply extends LifecycleMessage {
     /**
      * The actor cannot answer now. The same request may succeed in a moment.
      *
-     * @param interrupted whether the actor stopped or restarted with the request open; an earlier release sends false
+     * @param interrupted whether the actor stopped or restarted with the request open
      */
     record Unavailable(String message, boolean interrupted) implements DatabaseReply {
         public Unavailable {

@@ -30,7 +30,7 @@ public interface Databases {
         return start(databaseId);
     }
 
-    /** Lets a database run its scheduled jobs, and wakes it for them. Only a node of format 11 knows this request. */
+    /** Lets a database run its scheduled jobs, and wakes it for them. */
     default CompletionStage<DatabaseReply> runJobs(String databaseId, Instant dueSince) {
         return start(databaseId);
     }
@@ -52,7 +52,7 @@ public interface Databases {
         return describe(databaseId);
     }
 
-    /** Like {@link #stop}, but also ends the pooled sessions. Only a node of format 7 knows this request. */
+    /** Like {@link #stop}, but also ends the pooled sessions. */
     default CompletionStage<DatabaseReply> disconnect(String databaseId) {
         return stop(databaseId);
     }

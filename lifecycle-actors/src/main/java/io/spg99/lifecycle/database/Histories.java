@@ -49,7 +49,7 @@ public interface Histories {
     }
 
     /**
-     * Answers at once how the trial of a check stands. Only a node of format 12 knows this request.
+     * Answers at once how the trial of a check stands.
      *
      * @param build if present, and if no trial has this ID, the database begins to try a move of its archive to it
      */
@@ -59,7 +59,7 @@ public interface Histories {
 
     /**
      * Cancels a long operation of the database's actor. One that runs and cannot be cancelled is a conflict. Otherwise
-     * the operation has ended, and its record says how. Only a node of format 12 knows this request.
+     * the operation has ended, and its record says how.
      */
     default CompletionStage<DatabaseReply> cancel(String databaseId, String operationId) {
         return CompletableFuture.completedStage(new DatabaseReply.Conflict("this platform cannot cancel operations"));

@@ -53,7 +53,7 @@ public sealed interface HistoryReply extends LifecycleMessage {
     /**
      * The same request may succeed in a moment.
      *
-     * @param interrupted whether the actor stopped or restarted with the request open; an earlier release sends false
+     * @param interrupted whether the actor stopped or restarted with the request open
      */
     record Unavailable(String message, boolean interrupted) implements HistoryReply {
         public Unavailable {

@@ -5,7 +5,6 @@ import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.lifecycle.LifecycleMessage;
 import java.util.Collection;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.Address;
@@ -19,9 +18,9 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param shards  how many shards of Database actors it has
  * @param offered the shards that may be moved away now
  * @param hosted  the generations that were placed on it by the actors of other nodes
- * @param builds  the names of its PostgreSQL builds; an earlier release sends none
- * @param room    its memory; an earlier release sends none
- * @param hasLightUse whether one of its databases is in use and needs little CPU time; an earlier release does not send it
+ * @param builds  the names of its PostgreSQL builds
+ * @param room    its memory, if it counts that
+ * @param hasLightUse whether one of its databases is in use and needs little CPU time
  */
 public record NodeState(
         String name,
@@ -38,8 +37,7 @@ public record NodeState(
     public NodeState {
         offered = Set.copyOf(offered);
         hosted = Set.copyOf(hosted);
-        builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
-        room = Objects.requireNonNullElse(room, Optional.empty());
+        builds = Set.copyOf(builds);
     }
 
     /** Without its use. */

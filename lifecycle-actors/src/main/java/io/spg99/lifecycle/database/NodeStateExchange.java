@@ -39,7 +39,7 @@ final class NodeStateExchange {
     /**
      * The state of this node or of another one.
      *
-     * @param part null if the state has all its hosted generations; a release before format 12 keeps only the last part
+     * @param part null for the state of this node
      */
     record Told(NodeState state, @Nullable MessagePart part) implements Message, LifecycleMessage {
         Told(NodeState state) {

@@ -21,8 +21,8 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The latest {@link NodeState} of this node and of each compute node that it can reach. A node of the previous release,
- * or one that is still starting, has none. {@link NodeStateExchange} writes it, and any thread may read it.
+ * The latest {@link NodeState} of this node and of each compute node that it can reach. A node that is still starting
+ * has none. {@link NodeStateExchange} writes it, and any thread may read it.
  */
 public final class NodeStates implements PeerNodes {
 
@@ -150,7 +150,7 @@ public final class NodeStates implements PeerNodes {
     public Set<String> buildsOnlyHere() {
         Set<String> builds = new TreeSet<>(ownBuilds());
         openPeers().forEach(peer -> builds.removeAll(peer.builds()));
-        // Every node has this one, also a node of a release that reports no builds.
+        // Every node has this one.
         builds.remove(PostgresBuilds.BUNDLED);
         return builds;
     }

@@ -22,7 +22,7 @@ public sealed interface PointRequest {
     /** @param name empty for all points, the newest first */
     record Show(Optional<String> name) implements PointRequest {}
 
-    /** Lists the points that this schedule would delete, the newest first. Only a node of format 17 knows it. */
+    /** Lists the points that this schedule would delete, the newest first. */
     record NotKeptBy(PointSchedule schedule) implements PointRequest {}
 
     record SetExpiry(String name, Optional<Instant> expiresAt) implements PointRequest {}

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.settings.PointSchedule;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -27,17 +26,14 @@ public record RestorePointView(
         Optional<Instant> expiresAt,
         Optional<Long> storedBytes,
         Optional<String> operationId,
-        Boolean scheduled,
+        boolean scheduled,
         List<PointSchedule.Periods> standsFor,
-        Boolean late) {
+        boolean late) {
 
     public static final String READY = "ready";
 
     public RestorePointView {
-        // An earlier release sends none of these.
-        scheduled = Objects.requireNonNullElse(scheduled, false);
-        standsFor = List.copyOf(Objects.requireNonNullElse(standsFor, List.of()));
-        late = Objects.requireNonNullElse(late, false);
+        standsFor = List.copyOf(standsFor);
     }
 
     /** No schedule has made the point. */

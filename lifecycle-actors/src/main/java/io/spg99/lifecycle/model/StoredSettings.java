@@ -78,7 +78,7 @@ public final class StoredSettings {
             default -> {
                 Map<String, String> more = new HashMap<>(old.more());
                 more.put(setting.field(), value);
-                // A database that does not use the setting keeps the bytes and the ETag that older nodes give it.
+                // A database that does not use the setting keeps its bytes and its ETag.
                 // Outgoing connections stay stored once they were, because a missing value can mean off.
                 if (setting != DatabaseSetting.OUTGOING_CONNECTIONS
                         || !old.more().containsKey(setting.field())) {

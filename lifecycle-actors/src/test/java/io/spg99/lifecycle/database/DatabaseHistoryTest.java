@@ -919,23 +919,6 @@ class DatabaseHistoryTest {
     }
 
     @Test
-    void givenAPageserverThatIgnoresTheBuild_whenAMoveIsSealed_thenItFailsAndTheWaitingClientGetsAWriter() {
-        World world = running();
-
-        move(world)
-                .answer()
-                .complete(new HistoryAnswer.SealMade(
-                        new Sealed("image", Samples.RESTORED.timeline(), END, Optional.empty(), List.of(), 10)));
-
-        assertTrue(world.replies
-                .expectMessageClass(DatabaseReply.Conflict.class)
-                .message()
-                .contains("older version"));
-        Awaitility.await("a writer starts").until(() -> world.started.size() == 2);
-        assertFalse(wrote(world, TimelineReplaced.class));
-    }
-
-    @Test
     void givenABucketThatIsAwayOrAPageserverWithoutTheBuild_whenADatabaseMoves_thenItsWriterGoesOn() {
         World world = running();
         histories.bucketAway = true;

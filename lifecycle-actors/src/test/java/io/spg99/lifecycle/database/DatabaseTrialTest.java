@@ -213,21 +213,6 @@ class DatabaseTrialTest {
         awaitDeletion(lost);
     }
 
-    /** The previous release ignores the trial of an event, and its snapshot would then forget that timeline for good. */
-    @Test
-    void thePreviousReleaseDeletesTheTimelineOfATrialToo() {
-        SealRequest trial = upgrade().request();
-
-        List<Object> read = world.written().stream()
-                .<Object>map(event -> event instanceof DatabaseEvent.RestoreStarted started
-                        ? new DatabaseEvent.RestoreStarted(started.timelineId(), started.from(), started.at())
-                        : event)
-                .toList();
-
-        DatabaseState.Existing state = assertInstanceOf(DatabaseState.Existing.class, StoredDatabase.stateAfter(read));
-        assertEquals(List.of(trial.timeline().value()), state.timelines().abandoned());
-    }
-
     @Test
     void theActorOfASleepingDatabaseStaysForAsLongAsSomebodyAsksForItsCheck() {
         world.expectState("stopped");

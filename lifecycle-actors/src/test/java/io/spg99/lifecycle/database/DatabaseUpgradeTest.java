@@ -197,20 +197,6 @@ class DatabaseUpgradeTest {
     }
 
     @Test
-    void givenAPageserverThatDoesNotUpgrade_thenTheBranchFails() {
-        World world = new World(KIT, histories.services(0));
-        world.database.tell(
-                new Database.Create(Samples.spec(world.id).withFrom(PARENT).withBuild(BUILD), world.replies.getRef()));
-
-        finish(histories.nextSeal(), "pg17.11-on-18-icu");
-
-        assertTrue(world.replies
-                .expectMessageClass(DatabaseReply.Conflict.class)
-                .message()
-                .contains("older version"));
-    }
-
-    @Test
     void givenABranchWithAHigherVersion_whenItIsReset_thenTheSealUpgradesAgain() {
         World world = asleep(Samples.spec("db1").withFrom(PARENT).withBuild(BUILD), IMAGE_OF_18, Stream.empty());
 

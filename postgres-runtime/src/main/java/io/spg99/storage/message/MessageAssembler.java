@@ -21,7 +21,7 @@ public final class MessageAssembler<T> {
     /**
      * Returns the contents of all parts if this one completes them.
      *
-     * @param part null if the content is the whole value, as from a release before format 12
+     * @param part null if the content is the whole value
      */
     public Optional<List<T>> add(@Nullable MessagePart part, T content) {
         if (part == null) {

@@ -20,8 +20,8 @@ public final class MessageBounds {
 
     /** Leaves out the middle of a text with more bytes of UTF-8, because an error often ends with its cause or remedy. */
     public static String text(String text, int mostBytes) {
-        // A field is null if an earlier release does not send it. A char takes at most three bytes.
-        if (text == null || text.length() <= mostBytes / 3) {
+        // A char takes at most three bytes.
+        if (text.length() <= mostBytes / 3) {
             return text;
         }
         byte[] bytes = text.getBytes(UTF_8);

@@ -35,7 +35,7 @@ public final class WalFiles {
     private static final int SEGMENT_SIZE_OFFSET = 32;
     private static final int PAGE_SIZE_OFFSET = 36;
 
-    /** The first line of a cut lineage, before an LSN. PostgreSQL skips it, and a program of format 11 refuses it. */
+    /** The first line of a cut lineage, before an LSN. PostgreSQL skips it. */
     private static final String CUT_AT = "# begins at ";
 
     private WalFiles() {}

@@ -30,8 +30,8 @@ public final class SocketSecret {
     }
 
     /**
-     * Returns the password for {@code socket}. It is empty if the file cannot be read: a server of an earlier release
-     * asks for none, and any other server then refuses the login. Blocks briefly.
+     * Returns the password for {@code socket}. It is empty if the file cannot be read, and the server then
+     * refuses the login. Blocks briefly.
      */
     public static String of(Path socket) {
         try (InputStream in = Files.newInputStream(socket.resolveSibling(FILE), LinkOption.NOFOLLOW_LINKS)) {

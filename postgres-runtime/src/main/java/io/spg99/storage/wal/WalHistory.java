@@ -21,16 +21,13 @@ public record WalHistory(List<Term> terms) {
     /** No writer starts while so many generations have written since the newest snapshot. */
     public static final int MAX_TERMS_WITHOUT_SNAPSHOT = 10_000;
 
-    /** The terms since the newest snapshot, and two chunks before it. An uncut lineage of format 11 can have more. */
+    /** The terms since the newest snapshot, and two chunks before it. A lineage that was stored uncut can have more. */
     public static final int MAX_TERMS_IN_MESSAGE = 12_000;
 
     /** The TLI of initdb and of a seal, with which every timeline begins. */
     private static final int FIRST_GENERATION = 1;
 
-    /**
-     * A cut lineage has a field of its own in a message, so a node of format 11 fails to read it. That node would take
-     * it for a different history, and truncate its WAL.
-     */
+    /** A cut lineage has a field of its own in a message. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record Encoded(@Nullable List<Term> terms, @Nullable List<Term> newestTerms) {}
 

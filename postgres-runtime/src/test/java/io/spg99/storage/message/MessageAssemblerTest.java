@@ -44,7 +44,7 @@ class MessageAssemblerTest {
     }
 
     @Test
-    void givenAnEmptyValueOrOneOfAnEarlierRelease_thenItArrivesInOneMessage() {
+    void givenAnEmptyValueOrOneWithoutParts_thenItArrivesInOneMessage() {
         assertEquals(List.of(List.of()), receive(split().getFirst()));
         assertEquals(Optional.of(List.of(List.of(1))), assembler.add(null, List.of(1)));
     }

@@ -18,7 +18,7 @@ public sealed interface HistoryAnswer extends StorageMessage {
     /**
      * A later request may succeed.
      *
-     * @param missingBuild the PostgreSQL build that the Pageserver lacks; an earlier release does not send it
+     * @param missingBuild the PostgreSQL build that the Pageserver lacks
      */
     record Failed(String reason, Optional<String> missingBuild) implements HistoryAnswer {
 
@@ -51,11 +51,10 @@ public sealed interface HistoryAnswer extends StorageMessage {
 
     /**
      * @param more older notable commits were left out
-     * @param earliest a cut at a lower LSN lacks a commit from before the time that was asked for; a Pageserver of an
-     *     earlier release does not send it
+     * @param earliest a cut at a lower LSN lacks a commit from before the time that was asked for
      * @param builds the PostgreSQL builds with which this Pageserver can seal, each with its extensions if they are
-     *     known; an earlier release does not send them
-     * @param cuts the positions that the request's {@code cutsAt} can mean; an earlier release does not send them
+     *     known
+     * @param cuts the positions that the request's {@code cutsAt} can mean
      */
     record Listed(
             Commits commits,

@@ -34,7 +34,6 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class HistoryClient implements TimelineHistories {
 
-    /** Pageservers of releases without branches do not register under this key, because they cannot read its messages. */
     public static final ServiceKey<HistoryCommand> KEY = ServiceKey.create(HistoryCommand.class, "spg99-history");
 
     /** A service answers within this time, if only with {@link HistoryAnswer.Working}. */
@@ -42,12 +41,6 @@ public final class HistoryClient implements TimelineHistories {
 
     private static final Duration SILENCE = ANSWER_TIME.multipliedBy(3);
     private static final String SILENT = "the Pageserver has not answered for " + SILENCE.toSeconds() + " s";
-
-    private static final class SilenceException extends IOException {
-        SilenceException() {
-            super(SILENT);
-        }
-    }
 
     /** Chooses a Pageserver for the system database, whose timeline only a reader of the bucket knows. */
     private static final TimelineId ANY_TIMELINE = new TimelineId("0".repeat(32));
@@ -149,15 +142,7 @@ public final class HistoryClient implements TimelineHistories {
                         HistoryAnswer.Inspected.class,
                         replyTo -> new HistoryCommand.Inspect(inspection, replyTo),
                         isWanted)
-                .thenApply(HistoryAnswer.Inspected::report)
-                .exceptionallyCompose(failure -> CompletableFuture.failedStage(withUpgradeHint(failure)));
-    }
-
-    /** A Pageserver of format 3 drops the request, because it cannot read it. */
-    private static Throwable withUpgradeHint(Throwable failure) {
-        return failure.getCause() instanceof SilenceException
-                ? new IOException(SILENT + ": check that it runs, and that it was upgraded")
-                : failure;
+                .thenApply(HistoryAnswer.Inspected::report);
     }
 
     private <T> CompletionStage<T> ask(
@@ -176,7 +161,7 @@ public final class HistoryClient implements TimelineHistories {
         }
         return AskPattern.<HistoryCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(
-                        MessageTooLargeException.in(failure).isPresent() ? failure : new SilenceException()))
+                        MessageTooLargeException.in(failure).isPresent() ? failure : new IOException(SILENT)))
                 .thenCompose(answer -> {
                     if (answer instanceof HistoryAnswer.Failed failed) {
                         return CompletableFuture.failedStage(failed.missingBuild()

@@ -44,7 +44,7 @@ public sealed interface HistoryCommand extends StorageMessage {
      * Answered with {@link HistoryAnswer.Listed}.
      *
      * @param before only commits whose records begin before this position are listed
-     * @param cutsAt a time whose possible positions are wanted; an earlier release ignores it
+     * @param cutsAt a time whose possible positions are wanted
      */
     record ListCommits(
             TimelineBase base,

@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param build the PostgreSQL build that the new timeline moves to; empty if it keeps the source's
  * @param prepare present for a masked or schema-only branch
  * @param passwords those that the roles get: for a reset the ones that were set in the database, and those of shared roles
- * @param shared for a branch with passwords; empty if its parent can share no roles, and from an earlier release
+ * @param shared for a branch with passwords; empty if its parent can share no roles
  * @param libraries the database's {@code preload_libraries}, if the seal runs the tenant's code
  * @param trial present if the seal only tries a move to another build, and no client waits for it
  * @param scheduled the seal makes a scheduled restore point, so all other seals come first
@@ -45,9 +45,7 @@ public record SealRequest(
     public static final int MOST_PASSWORDS = 200;
 
     public SealRequest {
-        // An earlier release sends no list.
-        passwords = List.copyOf(Objects.requireNonNullElse(passwords, List.of()));
-        shared = Objects.requireNonNullElse(shared, Optional.empty());
+        passwords = List.copyOf(passwords);
         libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
         trial = Objects.requireNonNullElse(trial, Optional.empty());
     }
@@ -253,7 +251,7 @@ public record SealRequest(
      * @param role the owner of the database, who runs the scripts
      * @param profile the name of the profile whose limits apply to them
      * @param locale the text of the database's {@code ServerLocale}, which a source that never had a writer still lacks
-     * @param maxStorageBytes the branch's storage limit; zero if it has none, or if an earlier release asks
+     * @param maxStorageBytes the branch's storage limit; zero if it has none
      */
     public record Prepare(
             Preparation steps, String role, String profile, Optional<String> locale, long maxStorageBytes) {

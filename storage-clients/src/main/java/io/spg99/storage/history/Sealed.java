@@ -5,7 +5,6 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -15,7 +14,7 @@ import java.util.Optional;
  * @param lastCommitAt the time of the source's latest commit before the cut; empty if that is not known
  * @param preparedTransactions the identifiers of the first 100 prepared transactions that it has kept
  * @param storedBytes what object storage holds of the new timeline alone
- * @param sharedBytes the size of the layers of other timelines that it uses; an earlier release does not send it
+ * @param sharedBytes the size of the layers of other timelines that it uses
  * @param affectedIndexes after a major upgrade, the first 100 indexes that were not rebuilt although the new version
  *     treats recently assigned letters differently
  * @param effects what an upgrade or a change of build does to the database's objects
@@ -33,9 +32,8 @@ public record Sealed(
 
     public Sealed {
         preparedTransactions = List.copyOf(preparedTransactions);
-        // An earlier release sends no list.
-        affectedIndexes = List.copyOf(Objects.requireNonNullElse(affectedIndexes, List.of()));
-        effects = List.copyOf(Objects.requireNonNullElse(effects, List.of()));
+        affectedIndexes = List.copyOf(affectedIndexes);
+        effects = List.copyOf(effects);
     }
 
     /** The seal has found no effects. */

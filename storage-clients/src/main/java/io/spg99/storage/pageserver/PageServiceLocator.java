@@ -7,10 +7,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
-/**
- * Tells other nodes where a Pageserver's page service listens. It has a receptionist key of its own, so it never
- * exchanges messages with a node of a release that has no page service.
- */
+/** Tells other nodes where a Pageserver's page service listens. */
 public final class PageServiceLocator {
 
     public static final ServiceKey<Locate> KEY = ServiceKey.create(Locate.class, "spg99-page-service");

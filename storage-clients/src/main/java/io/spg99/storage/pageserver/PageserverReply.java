@@ -11,11 +11,11 @@ public sealed interface PageserverReply extends StorageMessage {
     TimelineId timeline();
 
     /**
-     * The newest snapshot ends at {@code end}. For an earlier release, it is repeated while a long one advances.
+     * The newest snapshot ends at {@code end}.
      *
      * @param horizon     start of the first WAL segment that a start on it needs; everything before that is archived
      * @param storedBytes what object storage holds of the timeline, archived WAL included
-     * @param liveBytes   the part of that which the snapshot's layers take; older nodes do not send it
+     * @param liveBytes   the part of that which the snapshot's layers take
      * @param sharedBytes the size of the snapshot's layers that belong to other timelines
      */
     record Snapshot(
@@ -30,7 +30,7 @@ public sealed interface PageserverReply extends StorageMessage {
     /**
      * The Pageserver is ready for the next snapshot, or is advancing with it. Only this lets a writer be slowed.
      *
-     * @param plan present if the asker has named a checkpoint; an earlier release sends none
+     * @param plan present if the asker has named a checkpoint
      */
     record Progress(TimelineId timeline, ReplayCost cost, Optional<SnapshotPlan> plan) implements PageserverReply {
 

@@ -57,7 +57,7 @@ public sealed interface QuorumEvent {
      * @param history lineage up to {@code end}
      * @param sources Safekeepers that serve it
      * @param over    {@code end} is where the generation ended, or where it began: what was written before it is over
-     * @param diskLow a Safekeeper's disk has little room, or one of an earlier release does not say
+     * @param diskLow a Safekeeper's disk has little room
      */
     record Advanced(int generation, WalHistory history, Lsn end, List<WalSource> sources, boolean over, boolean diskLow)
             implements QuorumEvent {

@@ -7,7 +7,6 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The control conversation with one Safekeeper. WAL itself travels in PostgreSQL's replication protocol, never here.
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A promise is given to an <em>owner</em>: a random number that each life of a WAL quorum draws for itself. Whoever asks for a number that
  * another owner was promised is refused, so that two of them never both have the promise of two Safekeepers, whatever numbers a
- * catalog or a journal gave them. Nodes of a version that knows no owners are all the owner 0. What comes after Establish
+ * catalog or a journal gave them. What comes after Establish
  * needs no proof: only the owner that two have promised a number to ever has a Safekeeper established for it.
  */
 public sealed interface SafekeeperCommand extends StorageMessage {
@@ -87,7 +86,7 @@ public sealed interface SafekeeperCommand extends StorageMessage {
             int generation,
             WriterAddress writer,
             List<WalSource> donors,
-            @Nullable SafekeeperId store,
+            SafekeeperId store,
             List<SafekeeperId> former,
             ActorRef<SafekeeperReply> replyTo)
             implements SafekeeperCommand {
@@ -96,12 +95,11 @@ public sealed interface SafekeeperCommand extends StorageMessage {
         private static final int MOST_FORMER = 1000;
 
         public Attach {
-            // A version that knows no stores names none.
-            former = former == null ? List.of() : MessageBounds.last(former, MOST_FORMER);
+            former = MessageBounds.last(former, MOST_FORMER);
         }
 
         public boolean isFor(SafekeeperId one) {
-            return store == null || store.equals(one);
+            return store.equals(one);
         }
     }
 

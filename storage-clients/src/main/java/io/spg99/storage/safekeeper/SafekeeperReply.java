@@ -81,8 +81,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
             implements SafekeeperReply {
 
         public Promised {
-            // A version that knows no stores says nothing of them.
-            stores = stores == null ? List.of() : List.copyOf(stores);
+            stores = List.copyOf(stores);
         }
     }
 
@@ -108,8 +107,8 @@ public sealed interface SafekeeperReply extends StorageMessage {
      * @param generation last generation with bytes here
      * @param following  a stream from that generation's writer is up
      * @param full       it holds as much WAL that is in no snapshot as it may, and takes no more for now
-     * @param source     where it serves WAL, which a restart can change; earlier releases leave it out
-     * @param diskAmple  its disk has room for a long gap between checkpoints; earlier releases leave it out
+     * @param source     where it serves WAL, which a restart can change
+     * @param diskAmple  its disk has room for a long gap between checkpoints
      * @param stalled    it has not listened to the writer for a while, because it waits for its disk or a peer
      * @param arriving   how far WAL has arrived beyond {@code flushed}, which stands still within a large record
      */

@@ -3,7 +3,6 @@ package io.spg99.storage.safekeeper;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.SafekeeperGroup;
-import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
@@ -16,7 +15,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  * @param known the number of timelines that both others have
  * @param lacking in how many of them it has no vote yet; -1 while that is unknown
  * @param whole true if it has had all timelines at some time
- * @param room empty in the reports of earlier releases
+ * @param room empty if it is not known
  */
 public record StoreReport(
         String store,
@@ -45,13 +44,10 @@ public record StoreReport(
     public static final ServiceKey<StoreReport> LISTENERS =
             ServiceKey.create(StoreReport.class, "spg99-safekeeper-reports");
 
-    /** An earlier release does not listen here. It would take the reports of other groups for the first group's. */
     public static final ServiceKey<StoreReport> LISTENERS_OF_OTHER_GROUPS =
             ServiceKey.create(StoreReport.class, "spg99-safekeeper-group-reports");
 
     public StoreReport {
-        // An earlier release names no group.
-        group = Objects.requireNonNullElse(group, SafekeeperGroup.FIRST);
         waits = MessageBounds.text(waits);
     }
 

@@ -1,6 +1,5 @@
 package io.spg99.storage.safekeeper;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.spg99.storage.StorageMessage;
@@ -11,9 +10,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Where a Safekeeper serves WAL in PostgreSQL's replication protocol (user = timeline id).
  *
- * <p>The socket is sent under another name than before format 7. An older node cannot send the socket's secret, and
- * uses TLS because it does not see the field.
- *
  * @param host, port TLS with client certificates
  * @param unixSocket path of its Unix socket, for who runs on the same machine as the same user
  */
@@ -22,7 +18,7 @@ public record WalSource(
         String host,
         int port,
 
-        @JsonInclude(JsonInclude.Include.NON_NULL) @JsonProperty("securedSocket") @JsonAlias("unixSocket") @Nullable
+        @JsonInclude(JsonInclude.Include.NON_NULL) @JsonProperty("securedSocket") @Nullable
         String unixSocket)
         implements StorageMessage {
 

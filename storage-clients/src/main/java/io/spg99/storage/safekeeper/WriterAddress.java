@@ -11,12 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Where a generation's PostgreSQL takes connections.
  *
- * <p>The socket is sent under another name than before format 7. An older node cannot send the socket's secret, and
- * uses TLS because it does not see the field.
+ * <p>The journal has the socket's directory under two names, and its oldest events have none.
  *
  * @param host, port      TLS with client certificates
- * @param socketDirectory of its Unix socket, for who runs on the same machine as the same user; empty in what older versions
- *                        wrote
+ * @param socketDirectory of its Unix socket, for who runs on the same machine as the same user
  * @param system          whether it is the system database's writer, whose WAL a Safekeeper refuses last
  */
 public record WriterAddress(

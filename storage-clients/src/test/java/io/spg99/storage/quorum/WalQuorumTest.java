@@ -775,12 +775,11 @@ class WalQuorumTest {
     }
 
     @Test
-    void givenASafekeeperOfAnEarlierRelease_thenTheOwnerDoesNotCountOnItsDisk() {
+    void givenASafekeeperWithLittleRoom_thenTheOwnerDoesNotCountOnItsDisk() {
         ActorRef<SafekeeperReply> replies = followed(2);
         advances.receiveMessage();
         assertFalse(advances.receiveMessage().diskLow());
 
-        // A field that a message lacks is read as false.
         replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(200), true, false, null, false));
         position(SK2, replies, 2, 200);
 

@@ -2,26 +2,18 @@ package io.spg99.storage.safekeeper;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.apache.pekko.serialization.Serializer;
-import org.apache.pekko.serialization.Serializers;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +37,20 @@ class SerializationTest {
     private static void check(StorageMessage message) {
         StorageMessage copy = KIT.serializationTestKit().verifySerialization(message, false);
         assertEquals(message, copy);
+    }
+
+    @Test
+    void givenAWriterAsTheJournalStoredItBeforeFormat7_thenItsSocketIsRead() throws Exception {
+        byte[] stored = new CBORMapper().writeValueAsBytes(Map.of("host", "h", "port", 1, "socketDirectory", "/run/1"));
+        WriterAddress writer = new WriterAddress("h", 1, "/run/1", false);
+
+        assertEquals(
+                writer,
+                SerializationExtension.get(KIT.system().classicSystem())
+                        .deserialize(stored, WriterAddress.class)
+                        .get());
+        check(writer);
+        check(new WalSource(SK, "h", 1, "/run/1"));
     }
 
     private static void checkBase(TimelineBase expected, TimelineBase actual) {
@@ -79,90 +85,6 @@ class SerializationTest {
         SafekeeperCommand.Restore copy = KIT.serializationTestKit().verifySerialization(restore, false);
         checkBase(base, copy.base());
         assertEquals(asker, copy.replyTo());
-    }
-
-    /** They were added when owners were: a node of the version before does not send them, and asks as the owner 0. */
-    @Test
-    void givenAMessageWithoutOwner_whenRead_thenItIsOfTheOwnerThatAllSuchNodesAre() throws Exception {
-        ActorRef<SafekeeperReply> asker =
-                KIT.createTestProbe(SafekeeperReply.class).getRef();
-
-        assertEquals(
-                new SafekeeperCommand.Promise(TIMELINE, 3, 0, false, asker),
-                without(new SafekeeperCommand.Promise(TIMELINE, 3, -7, true, asker), "ownerToken", "won"));
-        assertEquals(
-                new SafekeeperCommand.Establish(TIMELINE, 3, 0, HISTORY, END, END, List.of(SOURCE), false, asker),
-                without(
-                        new SafekeeperCommand.Establish(
-                                TIMELINE, 3, -7, HISTORY, END, END, List.of(SOURCE), false, asker),
-                        "ownerToken"));
-        assertEquals(
-                new SafekeeperReply.Refused(SK, TIMELINE, 3, 3, false),
-                without(new SafekeeperReply.Refused(SK, TIMELINE, 3, 3, true), "taken"));
-    }
-
-    /** A node of a version before knows no stores. */
-    @Test
-    void givenAMessageThatNamesNoStore_whenRead_thenItIsForAnyAndKnowsNone() throws Exception {
-        ActorRef<SafekeeperReply> asker =
-                KIT.createTestProbe(SafekeeperReply.class).getRef();
-
-        SafekeeperCommand.Attach attach = (SafekeeperCommand.Attach) without(
-                new SafekeeperCommand.Attach(
-                        TIMELINE, 3, new WriterAddress("h", 1), List.of(SOURCE), STORE, List.of(SK), asker),
-                "store",
-                "former");
-        SafekeeperReply.Promised promised = (SafekeeperReply.Promised) without(
-                new SafekeeperReply.Promised(SK, TIMELINE, 3, 2, HISTORY, END, END, SOURCE, List.of(STORE)), "stores");
-
-        assertTrue(attach.isFor(SK));
-        assertEquals(List.of(), attach.former());
-        assertEquals(List.of(), promised.stores());
-    }
-
-    /** An older node would connect without the socket's secret. */
-    @Test
-    void givenAUnixSocket_whenItIsSent_thenOnlyNewerNodesSeeItAndTheyAlsoReadTheOlderName() throws Exception {
-        Map<StorageMessage, String> olderNames = Map.of(
-                new WriterAddress("h", 1, "/run/1"),
-                "socketDirectory",
-                new WalSource(SK, "h", 1, "/run/1"),
-                "unixSocket");
-        CBORMapper mapper = new CBORMapper();
-        for (Map.Entry<StorageMessage, String> older : olderNames.entrySet()) {
-            check(older.getKey());
-            ObjectNode sent = (ObjectNode)
-                    mapper.readTree(SerializationExtension.get(KIT.system().classicSystem())
-                            .serialize(older.getKey())
-                            .get());
-            assertFalse(sent.has(older.getValue()), sent::toString);
-
-            sent.remove(List.of("securedSocketDirectory", "securedSocket")).put(older.getValue(), "/run/1");
-            assertEquals(
-                    older.getKey(),
-                    SerializationExtension.get(KIT.system().classicSystem())
-                            .deserialize(
-                                    mapper.writeValueAsBytes(sent),
-                                    older.getKey().getClass())
-                            .get());
-        }
-    }
-
-    private static Object without(StorageMessage message, String... fields) throws IOException {
-        Serialization serialization = SerializationExtension.get(KIT.system().classicSystem());
-        Serializer serializer = serialization.findSerializerFor(message);
-        CBORMapper mapper = new CBORMapper();
-        ObjectNode content =
-                (ObjectNode) mapper.readTree(serialization.serialize(message).get());
-        for (String field : fields) {
-            assertNotNull(content.remove(field), field);
-        }
-        return serialization
-                .deserialize(
-                        mapper.writeValueAsBytes(content),
-                        serializer.identifier(),
-                        Serializers.manifestFor(serializer, message))
-                .get();
     }
 
     @Test

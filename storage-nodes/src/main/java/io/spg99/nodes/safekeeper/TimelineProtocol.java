@@ -538,7 +538,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
         makeWay(open, promise.generation());
         try {
-            // An older release may have left a lineage that is too long for the answer.
+            // A lineage that was stored uncut may be too long for the answer.
             open.cutLineage(world.cuts().onlyUrgent());
             int before = open.view().promised();
             TimelineLog.View view = open.promise(promise.generation(), promise.ownerToken(), promise.won());

@@ -231,7 +231,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     /**
      * The seal of a move that is made first, on a timeline of its own and while the writer serves.
      *
-     * @param build is missing from the event's copy, so that an earlier release fails instead of beginning the move
+     * @param build is missing from the event's copy
      * @param cut the end of the archive at the request
      */
     record Trial(String timelineId, String build, Lsn cut) {}

@@ -266,7 +266,7 @@ public final class Restoration {
         String what = Moves.describe(database, from);
         Optional<Trial> trial = from.build().map(build -> SealPlans.newTrial(database, storage.known(database), build));
         List<DatabaseEvent> events = new ArrayList<>();
-        // No abandoned timeline is deleted during a restore. Unlike the trial, earlier releases know this event.
+        // No abandoned timeline is deleted during a restore.
         trial.ifPresent(tried -> events.add(new RestorePointRemoved(tried.timelineId(), actor.now())));
         events.add(new RestoreStarted(timeline.value(), from.withBuild(Optional.empty()), actor.now(), trial));
         return new Step.Go(what + " requested", events, state -> {

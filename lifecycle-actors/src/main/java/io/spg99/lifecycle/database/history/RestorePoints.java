@@ -59,7 +59,7 @@ final class RestorePoints {
         this.operations = operations;
     }
 
-    /** @param id that of the point which is to be created or deleted; an earlier release sends none */
+    /** @param id that of the point which is to be created or deleted */
     Step.Go onRequest(
             Existing database, PointRequest request, Optional<TimelineId> id, ActorRef<HistoryReply> replyTo) {
         if (database.lifecycle() == Lifecycle.DELETING) {

@@ -73,7 +73,7 @@ public final class TrialChecks {
                 SealPlans.newTrial(
                         database, storage.known(database), request.build().get()),
                 SealRequest.Trial.CHECK);
-        // Earlier releases know this event, and delete its timeline too.
+        // This event marks the timeline as abandoned, so it is deleted later.
         return Step.go(
                 "a check has begun",
                 state -> begin(request, seal),

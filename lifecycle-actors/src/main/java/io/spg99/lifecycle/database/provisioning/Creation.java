@@ -162,7 +162,7 @@ public final class Creation {
             String id = base.timeline().timeline().value();
             TimelineBegun begun =
                     new TimelineBegun(id, recovery, Optional.empty(), Optional.empty(), Measures.NONE, now);
-            // An earlier release can read the journal of a platform that has no branch and was never recovered.
+            // On a platform that was never recovered, the base says all about the timeline.
             return new Step.Go(
                     "base image ready",
                     recovery == 0 ? List.of(BaseMade.of(base, now)) : List.of(begun, BaseMade.of(base, now)),

@@ -98,10 +98,7 @@ public final class SealPlans {
         return upgrades ? ImageKeys.buildOf(image) : Optional.empty();
     }
 
-    /**
-     * Returns what is persisted for a move. An earlier release would take it for a restore, and lose the commits after
-     * its limit. No history reaches this limit, so that restore fails instead.
-     */
+    /** Returns what is persisted for a move. No history reaches its limit. */
     public static Copy move(Existing database, String build) {
         return new Copy(all(database), true, Optional.of(build));
     }

@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.compute.generation.GenerationEvent.Login;
-import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
@@ -15,7 +14,6 @@ import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.SharedLogins;
-import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.TimelineId;
 import java.util.ArrayList;
@@ -47,26 +45,15 @@ public final class Seals {
             case HistoryAnswer.SealRefused refused ->
                 CompletableFuture.completedStage(new SealResult.Refused(refused.reason()));
             case HistoryAnswer.SealMade made ->
-                !hasWantedBuild(request, made.sealed())
-                        ? CompletableFuture.completedStage(
-                                new SealResult.Refused("the Pageserver has an older version: finish the upgrade first"))
-                        : compared.map(id -> compare(actor, made.sealed(), id, request.contents()))
-                                .orElseGet(() -> CompletableFuture.completedStage(
-                                        result(actor, made.sealed(), List.of(), List.of(), false)));
+                compared.map(id -> compare(actor, made.sealed(), id, request.contents()))
+                        .orElseGet(() -> CompletableFuture.completedStage(
+                                result(actor, made.sealed(), List.of(), List.of(), false)));
         });
     }
 
     /** Deletes the timeline, which makes a Pageserver end its seal. It does not wait, and ignores a failure. */
     public static void stop(DatabaseContext actor, TimelineId timeline) {
         var _ = Outcome.attempt(() -> actor.services().timelines().delete(timeline));
-    }
-
-    /** An older Pageserver ignores the build, or changes only its name in the key of the image. */
-    private static boolean hasWantedBuild(SealRequest request, Sealed sealed) {
-        return request.build().isEmpty()
-                || (request.build().equals(ImageKeys.buildOf(sealed.image()))
-                        && request.build().flatMap(PostgresMajor::ofBuild).orElse(PostgresMajor.BUNDLED)
-                                == ImageKeys.majorOf(sealed.image()));
     }
 
     /**

@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public final class SleepMaintenance {
 
-    /** A writer that is at work reports every few seconds. One of an earlier release never answers. */
+    /** A writer that is at work reports every few seconds. */
     private static final Duration SILENCE_LIMIT = Duration.ofSeconds(10);
 
     /** @param idleTimeout the timeout that had passed when the work began */

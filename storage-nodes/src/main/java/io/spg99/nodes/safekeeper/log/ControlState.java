@@ -44,7 +44,7 @@ record ControlState(
     static final Lsn OPEN = new Lsn(-1L);
 
     private static final int MAGIC = 0x53504757; // "SPGW"
-    /** Has the layout of version 4, but a cut lineage, which an older program would misread. */
+    /** Has the layout of version 4, but a cut lineage. */
     private static final int VERSION = 5;
 
     private static final int UNCUT = 4;

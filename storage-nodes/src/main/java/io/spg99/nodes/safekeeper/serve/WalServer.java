@@ -177,8 +177,6 @@ public final class WalServer implements Closeable {
     @Override
     public void close() {
         listener.close();
-        // An earlier release refuses a directory that has this file.
-        socket.ifPresent(path -> path.resolveSibling(SocketSecret.FILE).toFile().delete());
         // A loop that is told to end while it runs a task closes none of its channels.
         connections.close().addListener(closed -> group.shutdownGracefully(0, 2, TimeUnit.SECONDS));
     }

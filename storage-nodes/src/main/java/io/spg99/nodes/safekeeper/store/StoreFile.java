@@ -27,7 +27,7 @@ public final class StoreFile {
 
     private static final int FORMAT = 1;
 
-    /** Outside the first group. An older program refuses it, because it would join the first group. */
+    /** Outside the first group. */
     private static final int FORMAT_WITH_GROUP = 2;
 
     private static final ObjectMapper JSON = new ObjectMapper();

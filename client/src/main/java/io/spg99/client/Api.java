@@ -373,7 +373,7 @@ final class Api {
                                         .formatted(server.url(), server.keyOrigin(), howToGetAKey()));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
-                Failure.failed(knows(path) ? Refusals.notFound(path, answer, message) : tooOld());
+                Failure.failed(Refusals.notFound(path, answer, message));
             default -> {
                 if (answer.isError("OperationDisabled")) {
                     yield Failure.notAllowed(message);
@@ -392,11 +392,6 @@ final class Api {
         return server.nodeSecret().isPresent() ? "; 'spg99 key recover' creates a new one" : "";
     }
 
-    String tooOld() {
-        return "%s is too old for 'spg99 %s': this command needs a newer server"
-                .formatted(server.url(), command.name());
-    }
-
     /** The key is valid, but lacks a right. */
     Failure forbidden(String message) {
         return Failure.notAllowed(message + "; the key is from " + server.keyOrigin());
@@ -409,30 +404,6 @@ final class Api {
                 ? "%s answered %d, but not with an SPG99 response: is it the right address?"
                         .formatted(server.url(), answer.status())
                 : message;
-    }
-
-    /** Whether the API's description has the path: if not, 404 does not mean that an object is missing. */
-    private boolean knows(String path) {
-        Answer description = send("GET", "/v2/openapi.json", "");
-        if (!description.good()) {
-            return true;
-        }
-        String[] parts = path.replaceAll("\\?.*", "").split("/", -1);
-        return Json.parse(description.text()).get("paths").fields().keySet().stream()
-                .map(pattern -> pattern.split("/", -1))
-                .anyMatch(pattern -> matches(pattern, parts));
-    }
-
-    private static boolean matches(String[] pattern, String[] parts) {
-        if (pattern.length != parts.length) {
-            return false;
-        }
-        for (int i = 0; i < parts.length; i++) {
-            if (!pattern[i].startsWith("{") && !pattern[i].equals(parts[i])) {
-                return false;
-            }
-        }
-        return true;
     }
 
     private Failure unreachable(IOException e) {

@@ -200,10 +200,10 @@ final class ApplyCommand {
         }
     }
 
-    /** An operator can change some defaults. An older server does not list them, so the declared ones are used. */
+    /** An operator can change some defaults. A setting that the server does not list has its declared one. */
     static Map<String, Json> defaults(Api api) {
         Map<String, Json> listed =
-                byName(api.find("/v2/database-settings").orElse(Json.NULL).items("items"));
+                byName(api.get("/v2/database-settings").items("items"));
         Map<String, Json> defaults = new LinkedHashMap<>();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             Json value = listed.getOrDefault(setting.field(), Json.NULL).get("default");

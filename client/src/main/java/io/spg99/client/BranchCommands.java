@@ -48,7 +48,6 @@ final class BranchCommands {
             throw Failure.wrongCall("give either --if-not-exists to keep an existing branch, or --reset");
         }
         Optional<Json> source = call.api().getIfAllowed(parent.path());
-        source.ifPresent(database -> HistoryRetention.requireKnown(call, database));
         Moment moment = Moment.of(call);
         Json body = SettingOptions.read(call).with("name", name.database()).with("from", from(call, parent, moment));
         if (!call.has("--at")) {

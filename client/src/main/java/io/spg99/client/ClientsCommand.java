@@ -80,7 +80,7 @@ final class ClientsCommand {
                         .filter(column -> hasPerson || !column.equals(PERSON))
                         .toArray(String[]::new));
         if (missing > 0) {
-            call.say("The list may be incomplete. Gateways that did not answer or run an older release: " + missing);
+            call.say("The list may be incomplete. Gateways that did not answer: " + missing);
         } else if (clients.isEmpty()) {
             call.say("No client is connected.");
         }

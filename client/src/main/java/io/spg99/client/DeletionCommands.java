@@ -156,10 +156,6 @@ final class DeletionCommands {
 
     /** Returns a sentence, or nothing if the database has no branches. */
     private static String branchesThatStay(Call call, Json database) {
-        // An older server has no such filter.
-        if (!database.has("parent")) {
-            return "";
-        }
         DatabaseName name = call.database();
         List<String> branches = call.api().all(Api.query(name.listPath(), "parent", name.database())).stream()
                 .filter(branch -> branch.get("parent_id").equals(database.get("id")))

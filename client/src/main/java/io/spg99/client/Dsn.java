@@ -88,11 +88,10 @@ record Dsn(
 
     /**
      * A branch has a password of its own, and a limited key gets a login for one database. Only a database that does
-     * not exist yet, or a server without branches, leaves the tenant's password.
+     * not exist yet leaves the tenant's password.
      */
     private static Json credentials(Call call, DatabaseName name) {
-        boolean own = describe(call, name).filter(found -> found.has("parent")).isPresent();
-        return own ? ownCredentials(call, name) : tenantCredentials(call, name);
+        return describe(call, name).isPresent() ? ownCredentials(call, name) : tenantCredentials(call, name);
     }
 
     private static Json ownCredentials(Call call, DatabaseName name) {

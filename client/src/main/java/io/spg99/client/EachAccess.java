@@ -210,12 +210,8 @@ final class EachAccess {
         }
         try {
             Api.Answer answer = call.api().send("POST", name.path() + "/sleep-if-unused", "");
-            boolean forbidden = answer.status() == HttpURLConnection.HTTP_FORBIDDEN;
-            boolean unknown = answer.status() == HttpURLConnection.HTTP_NOT_FOUND
-                    && Refusals.missing(answer).isEmpty();
-            if ((forbidden || unknown) && !staysAwake.getAndSet(true)) {
-                progress.say("The databases stay awake for their idle timeout, because %s."
-                        .formatted(forbidden ? "the API key lacks can_scale" : "the server is of an older release"));
+            if (answer.status() == HttpURLConnection.HTTP_FORBIDDEN && !staysAwake.getAndSet(true)) {
+ progress.say("The databases stay awake for their idle timeout, because the API key lacks can_scale.");
             }
         } catch (Failure e) {
             // The database then sleeps after its idle timeout.

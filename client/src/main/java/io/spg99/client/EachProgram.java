@@ -165,7 +165,7 @@ final class EachProgram implements EachTask {
         ofRuns.cannotBeChecked();
         if (!saidUnchecked.getAndSet(true)) {
             progress.say(
-                    "A Gateway is of an older release or does not answer, so nothing checks that the programs connect.");
+                    "A Gateway does not answer, so nothing checks that the programs connect.");
         }
         return Seen.NOT_REPORTED;
     }

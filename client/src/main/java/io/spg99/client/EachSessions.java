@@ -25,7 +25,7 @@ record EachSessions(Json recent) {
         NO_LOGIN,
         /** A Gateway that the run may have used has restarted, or does not answer any more. */
         GATEWAY_GONE,
-        /** A Gateway is of an older release, or did not answer before the run. */
+        /** A Gateway did not answer. */
         NOT_REPORTED;
 
         boolean hasLoggedIn() {

@@ -100,11 +100,7 @@ record EachTemplates(Call call, EachAccess access) {
         try {
             return access.patiently(() -> {
                 Api.Answer answer = call.api().send("DELETE", path, "");
-                if (answer.isError("NotFound")) {
-                    // A server of an older release has only this route. It ignores the point, so a refusal does no
-                    // harm.
-                    call.api().send("DELETE", path(name), "");
-                } else if (!answer.good()) {
+                if (!answer.good() && !answer.isError("NotFound")) {
                     throw call.api().failure(path, answer);
                 }
                 return true;

@@ -91,7 +91,7 @@ final class EachUpgrade implements EachTask {
             return alreadyUpgraded(database);
         }
         Json report =
-                access.patiently(() -> UpgradeCommand.checkWithoutTrial(call, name.path() + "/upgrade", this::request));
+                access.patiently(() -> UpgradeCommand.checkWithoutTrial(call, name.path() + "/upgrade", request()));
         if (!report.items("obstacles").isEmpty()) {
             List<String> obstacles =
                     report.items("obstacles").stream().map(Json::text).toList();

@@ -81,8 +81,7 @@ final class FollowCommands {
     private static Optional<String> refusal(Call call, Endpoint source) {
         String host = source.parameters().getOrDefault("hostaddr", source.host());
         Json verdict = call.api()
-                .find(Api.query("/v2/subscription-source", "host", host))
-                .orElseThrow(() -> Failure.failed(call.api().tooOld()));
+                .get(Api.query("/v2/subscription-source", "host", host));
         return verdict.isNull("reason") ? Optional.empty() : Optional.of(verdict.text("reason"));
     }
 
@@ -167,10 +166,7 @@ final class FollowCommands {
     /** A command that has failed has cleaned the source, or has said what remains. A killed one still looks running. */
     private static Optional<String> remains(Json database) {
         Json mark = database.get(ImportApi.FIELD);
-        // Released servers do not send "follow".
-        boolean follows =
-                mark.has("follow") ? mark.isTrue("follow") : mark.text("source").endsWith(LiveSource.SUFFIX);
-        return follows && !mark.text("status").equals(Target.FAILED)
+        return mark.isTrue("follow") && !mark.text("status").equals(Target.FAILED)
                 ? Optional.of(SourceObjects.of(database.text("id")).howToRemove(sourceOf(mark)))
                 : Optional.empty();
     }

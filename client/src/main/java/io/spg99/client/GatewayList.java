@@ -39,8 +39,7 @@ record GatewayList(List<String> addresses) {
         List<String> addresses =
                 credentials.items("gateways").stream().map(Json::text).toList();
         if (addresses.isEmpty()) {
-            throw Failure.failed("the server lists no Gateways, because it has none or runs an earlier release:"
-                    + " leave out --all-gateways");
+            throw Failure.failed("the platform has no Gateway: leave out --all-gateways");
         }
         return new GatewayList(addresses);
     }

@@ -52,7 +52,7 @@ final class GrantChanges {
         return provider;
     }
 
-    /** A server of an earlier release lists no claims, and decides by itself. */
+    /** Release 0.6.0 lists no claims, and decides by itself. */
     private static void requireOwner(Json terms, Json provider) {
         IdentifyingClaims identifying = new IdentifyingClaims(
                 provider.items("identifying_claims").stream().map(Json::text).toList());

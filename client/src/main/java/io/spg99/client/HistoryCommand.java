@@ -34,9 +34,7 @@ final class HistoryCommand {
         Json database = call.api().get(name.path());
         BranchTree tree = new BranchTree(database, call.api().all(name.listPath()));
         List<Json> points = call.api()
-                .find(name.path() + "/restore-points")
-                .map(page -> page.items("items"))
-                .orElse(List.of());
+                .get(name.path() + "/restore-points").items("items");
         Output output = call.output();
         if (output.isTable()) {
             output.one(overview(history, database));

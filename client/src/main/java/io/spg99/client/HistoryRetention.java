@@ -47,11 +47,4 @@ final class HistoryRetention {
     private static String length(Duration time) {
         return time.toDays() == 0 ? Durations.format(time) : "%dd%dh".formatted(time.toDays(), time.toHoursPart());
     }
-
-    /** @throws Failure if the database is from a server that has no histories, which could misread the request */
-    static void requireKnown(Call call, Json database) {
-        if (!database.has(FIELD)) {
-            throw Failure.failed(call.api().tooOld());
-        }
-    }
 }

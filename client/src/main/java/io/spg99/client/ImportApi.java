@@ -80,15 +80,9 @@ final class ImportApi implements Platform {
     }
 
     private PostgresVersions offered() {
-        return call.api()
-                .find("/v2/database-settings")
-                .flatMap(answer -> PostgresOptions.versionIn(answer)
-                        .map(standard -> new PostgresVersions(
-                                standard,
-                                answer.items("postgres_versions").stream()
-                                        .map(version -> Integer.valueOf(version.text()))
-                                        .collect(Collectors.toSet()))))
-                .orElse(PostgresVersions.ONLY_BUNDLED);
+        Json answer = call.api().get("/v2/database-settings");
+return new PostgresVersions((int) answer.number(PostgresOptions.VERSION),
+ answer.items("postgres_versions").stream().map(version -> Integer.valueOf(version.text())).collect(Collectors.toSet()));
     }
 
     @Override
@@ -98,27 +92,16 @@ final class ImportApi implements Platform {
                 .with("name", name.database())
                 .with(FIELD, Json.object().with("source", shown));
         int major = versionFor(sourceVersion);
-        // An older platform does not know this field.
         if (major != offered().standard()) {
             body.with(PostgresOptions.VERSION, Json.parse(String.valueOf(major)));
         }
         String field = DatabaseSetting.LOCALE.field();
-        boolean fromSource = locale.isPresent() && !body.has(field);
-        if (fromSource) {
-            body.with(field, locale.get());
-        }
-        Api.Answer answer = call.api().send("POST", name.listPath(), body.line());
-        // An older platform has no locales. The import then warns of the other sort order.
-        if (fromSource && Refusals.isUnknownField(answer, field)) {
-            return create(source, Optional.empty(), sourceVersion);
-        }
-        if (answer.good()) {
-            created = true;
-            return Json.parse(answer.text()).text("id");
-        }
-        throw Refusals.isUnknownField(answer, FIELD)
-                ? Failure.failed(call.api().tooOld())
-                : call.api().failure(name.listPath(), answer);
+        if (locale.isPresent() && !body.has(field)) {
+ body.with(field, locale.get());
+}
+String id = call.api().post(name.listPath(), body).text("id");
+created = true;
+return id;
     }
 
     @Override

@@ -22,12 +22,8 @@ record ImportedJobs(Call call, Progress progress) {
     private void decide(boolean replacesSource) {
         DatabaseName name = call.database();
         try {
-            // The previous release has neither the setting nor jobs.
             Json database = call.api().get(name.path());
-            if (!database.has(SETTING)) {
-                return;
-            }
-            Json jobs = call.api().get(Api.query(JobsCommand.path(name), "limit", "1"));
+Json jobs = call.api().get(Api.query(JobsCommand.path(name), "limit", "1"));
             long total = (long) jobs.number("total");
             String has = "%s has %s, in the time zone %s."
                     .formatted(name, Plural.of(total, "scheduled job"), jobs.text("time_zone"));

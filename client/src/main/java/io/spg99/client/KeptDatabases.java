@@ -12,7 +12,7 @@ final class KeptDatabases {
 
     private KeptDatabases() {}
 
-    /** Returns a tenant's kept databases, the last deleted first; none if the server or the key cannot list them. */
+    /** Returns a tenant's kept databases, the last deleted first; none if the key cannot list them. */
     static List<Json> of(Api api, String tenant) {
         String list = Api.query(Api.path("v2", "tenants", tenant, "dbs"), "deleted", "true");
         return firstPage(api, tenant).isPresent()
@@ -44,7 +44,7 @@ final class KeptDatabases {
                                 .formatted(name, isBranch ? "a copy of its parent" : "empty", until(database)));
     }
 
-    /** Says until when the database in the answer to a deletion is kept. An older server does not tell. */
+    /** Says until when the database in the answer to a deletion is kept. */
     static void sayHowLong(Call call, DatabaseName name, Json deleted) {
         if (!deleted.isNull(PURGE_AT)) {
             call.say("'spg99 db undelete %s' brings it back until %s.".formatted(name, until(deleted)));
@@ -58,7 +58,7 @@ final class KeptDatabases {
         for (Json database : tenant.items("databases")) {
             sayHowLong(call, new DatabaseName(tenant.text("name"), database.text("name")), database);
         }
-        if (!tenant.has("databases") || tenant.number("databases_not_listed") > 0) {
+        if (tenant.number("databases_not_listed") > 0) {
             call.say("'spg99 db list --deleted' shows all of its databases that can be undeleted, and until when.");
         }
     }

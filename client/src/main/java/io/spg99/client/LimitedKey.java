@@ -22,7 +22,7 @@ record LimitedKey(Api api, String sql, Optional<Instant> expiresAt) {
 
     /** Returns empty for a key without limits, and for one that sees stored passwords. */
     static Optional<LimitedKey> of(Api api) {
-        return api.find("/v2/keys/current")
+        return Optional.of(api.get("/v2/keys/current"))
                 .filter(key -> !key.isNull("sql"))
                 .filter(key -> !(key.isTrue("lasting") && key.text("sql").equals("owner")))
                 .map(key -> new LimitedKey(

@@ -31,7 +31,7 @@ final class Losses {
                 .toList();
     }
 
-    /** Begins an upgrade or a change of build. An older server drops the slots anyway, and does not know the field. */
+    /** Begins an upgrade or a change of build. Release 0.6.0 drops the slots anyway, and does not know the field. */
     static Json accepting(List<Json> losses, Api api, String method, String path, Json request) {
         if (slots(losses).isEmpty()) {
             return api.call(method, path, request);

@@ -111,7 +111,7 @@ final class OperationCommands {
 
     /**
      * Waits until the operation that an answer names has ended, and returns its record. It returns nothing if there is
-     * no record, as on a server of an earlier release. The caller then has to watch the object itself.
+     * no record. The caller then has to watch the object itself.
      */
     static Optional<Json> awaitEnd(Call call, String what, Json accepted) {
         return awaitEnd(call, what, accepted, progress -> {});
@@ -158,11 +158,10 @@ final class OperationCommands {
         return ended;
     }
 
-    /** Returns what the operation would lose. An earlier release names nothing. */
+    /** Returns what the operation would lose. */
     static List<Json> losses(Call call, String operation) {
         return call.api()
-                .find(Api.query(call.database().path() + "/losses", "operation", operation))
-                .orElse(Json.NULL)
+                .get(Api.query(call.database().path() + "/losses", "operation", operation))
                 .items("losses");
     }
 

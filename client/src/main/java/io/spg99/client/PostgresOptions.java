@@ -33,7 +33,7 @@ final class PostgresOptions {
         return body;
     }
 
-    /** Returns empty if the object names no version, as in the answers of an older platform. */
+    /** Returns empty if the object names no version. */
     static Optional<Integer> versionIn(Json object) {
         return object.isNull(VERSION) ? Optional.empty() : Optional.of((int) object.number(VERSION));
     }
@@ -54,9 +54,7 @@ final class PostgresOptions {
                 ? "run 'spg99 db upgrade %s --to %s' first".formatted(name, settings.text(VERSION))
                 : "name that version, because 'spg99 db upgrade' cannot lower it";
         throw Failure.failed(
-                database.has(VERSION)
-                        ? "the database runs on PostgreSQL %s: %s".formatted(database.text(VERSION), advice)
-                        : "the server does not know " + VERSION + ": upgrade it first");
+                "the database runs on PostgreSQL %s: %s".formatted(database.text(VERSION), advice));
     }
 
     /** @throws Failure if a new database with these settings would need a version that is not installed */

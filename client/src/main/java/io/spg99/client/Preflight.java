@@ -19,7 +19,8 @@ final class Preflight {
         if (changes.isEmpty()) {
             return;
         }
-        api.find("/v2/keys/current").ifPresent(key -> changes.forEach(change -> checkRights(api, key, change)));
+        Json key = api.get("/v2/keys/current");
+changes.forEach(change -> checkRights(api, key, change));
         checkPlan(api, changes);
         checkVersions(api, changes);
         changes.stream()
@@ -106,7 +107,7 @@ final class Preflight {
 
     private static void checkVersions(Api api, List<Change> changes) {
         if (count(changes, Kind.CREATE_DATABASE) > 0) {
-            Json offered = api.find("/v2/database-settings").orElse(Json.NULL);
+            Json offered = api.get("/v2/database-settings");
             changes.stream()
                     .filter(change -> change.kind() == Kind.CREATE_DATABASE)
                     .forEach(change -> PostgresOptions.requireInstalled(offered, change.body()));

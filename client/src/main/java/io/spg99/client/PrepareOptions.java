@@ -25,7 +25,6 @@ final class PrepareOptions {
                 .option(SCHEMA_ONLY, "Copy the schema without the rows, also at each reset.");
     }
 
-    /** Adds only the fields whose options are given, because an older server knows neither. */
     static Json addTo(Json from, Call call) {
         read(call, PREPARE).ifPresent(script -> from.with("prepare", script));
         return call.has(SCHEMA_ONLY) ? from.with("schema_only", true) : from;

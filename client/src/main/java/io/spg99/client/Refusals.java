@@ -45,31 +45,16 @@ final class Refusals {
             "claims", List.of("--claim"),
             "search", List.of("--grep"));
 
-    /** How released servers begin the message of a 404. They do not send {@code details.missing}. */
-    private static final Map<String, String> MISSING_BY_MESSAGE = Map.of(
-            "there is no such tenant", "tenant",
-            "there is no such database", "database",
-            "there is no such API key", "api_key",
-            "this query is not running", "query",
-            "the branch cannot be created", "failed_branch");
-
     private Refusals() {}
 
     /** Returns what a 404 did not find, or the empty text if the answer does not say it. */
     static String missing(Api.Answer answer) {
-        Json error = answer.json();
-        return error.get("details").has("missing")
-                ? error.at("details.missing").text()
-                : MISSING_BY_MESSAGE.getOrDefault(
-                        error.text("message").replaceFirst("(?s)( in this tenant)?:.*", ""), "");
+        return answer.json().at("details.missing").text();
     }
 
-    /** Released servers do not send {@code details.unknown}, so their message decides. */
     static boolean isUnknownField(Api.Answer answer, String field) {
-        Json error = answer.json();
-        return error.at("details.unknown").isTrue()
-                ? error.at("details.field").text().equals(field)
-                : error.text("message").startsWith("unknown field \"" + field);
+Json details = answer.json().get("details");
+return details.isTrue("unknown") && details.text("field").equals(field);
     }
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */

@@ -157,9 +157,7 @@ final class RestoreCommands {
     }
 
     private static Json read(Call call) {
-        Json database = call.api().get(call.database().path());
-        HistoryRetention.requireKnown(call, database);
-        return database;
+        return call.api().get(call.database().path());
     }
 
     private enum Kind {
@@ -209,7 +207,7 @@ final class RestoreCommands {
                 .formatted(name, isShorter ? UNDO_TIME.toMinutes() + "m" : retention);
     }
 
-    /** Returns the database after its restore or move, with the operation's ID and losses if the server records them. */
+    /** Returns the database after its restore or move, with the operation's ID and losses if it has a record. */
     static Json await(Call call, DatabaseName name, Json before, Json accepted) {
         Optional<Json> operation = OperationCommands.awaitSuccess(call, name.toString(), accepted);
         if (operation.isPresent()) {

@@ -77,7 +77,7 @@ final class SettingValues {
                 .flatMap(setting -> setting.obstacle(orDefault(setting, before), orDefault(setting, after)));
     }
 
-    /** The text is empty for null, for an empty list, and for a setting that an older server lacks. */
+    /** The text is empty for null, for an empty list, and for a setting that the server lacks. */
     private static String orDefault(DatabaseSetting setting, String text) {
         return text.isEmpty() ? setting.defaultValue() : text;
     }

@@ -172,7 +172,7 @@ final class SettingsChange {
         return Failure.failed("size %s is %s: %s, or turn autoscaling off".formatted(size, where, advice));
     }
 
-    /** Returns a limit that the file names or that a user chose earlier. An older server keeps both of its limits. */
+    /** Returns a limit that the file names or that a user chose earlier. */
     private Optional<String> limit(String field) {
         boolean kept = found.has(field) && !isDefault(field);
         return Optional.ofNullable(sent.get(field))

@@ -33,7 +33,7 @@ final class UpgradeCommand {
         String to = call.required("--to");
         Json report = call.has("--check")
                 ? check(call, request(call))
-                : checkWithoutTrial(call, path(call), () -> request(call));
+                : checkWithoutTrial(call, path(call), request(call));
         List<Json> obstacles = report.items("obstacles");
         if (call.has("--check") || !obstacles.isEmpty()) {
             print(call, report);
@@ -86,17 +86,9 @@ final class UpgradeCommand {
         return report;
     }
 
-    /** The upgrade makes a whole trial anyway. An older server makes none, and does not know the field. */
-    static Json checkWithoutTrial(Call call, String path, Supplier<Json> request) {
-        Json withoutTrial = request.get().with("check", true).with(TRIAL, false);
-        Api.Answer answer = call.api().send("POST", path, withoutTrial.line());
-        if (answer.good()) {
-            return Json.parse(answer.text());
-        }
-        if (Refusals.isUnknownField(answer, TRIAL)) {
-            return call.api().post(path, request.get().with("check", true));
-        }
-        throw call.api().failure(path, answer);
+    /** The upgrade makes a whole trial anyway. */
+    static Json checkWithoutTrial(Call call, String path, Json request) {
+return call.api().post(path, request.with("check", true).with(TRIAL, false));
     }
 
     private static String path(Call call) {

@@ -483,13 +483,6 @@ class CommandsTest {
     }
 
     @Test
-    void aCommandThatTheServerIsTooOldForSaysSo() {
-        platform.answers.put("/v2/keys", FakePlatform.error(404, "NotFound", "there is nothing at this path"));
-        assertRefused(
-                Failure.FAILED, "is too old for 'spg99 key list': this command needs a newer server", "key", "list");
-    }
-
-    @Test
     void waitingEndsWhenItIsDoneAndHasAnExitCodeOfItsOwnWhenItIsNot() {
         Outcome started = platform.run("db", "start", "acme/shop", "--wait", "-o", "json");
         assertEquals("ready", Json.parse(started.out()).get("state").text());

@@ -117,7 +117,7 @@ class EachOutcomeTest extends EachFixture {
         expect(0, shop.each("shop/* --allow-unconnected", script));
     }
 
-    /** The Gateway would count the statements of a .psqlrc, and an older one reports nothing. */
+    /** The Gateway would count the statements of a .psqlrc. */
     @Test
     void psqlWithoutAScriptFails_whateverTheGatewayHasSeen() throws IOException {
         write("psql", "#!/bin/sh\necho $PGDATABASE >>runs; cat").toFile().setExecutable(true);
@@ -131,7 +131,7 @@ class EachOutcomeTest extends EachFixture {
     /** The same command would repeat a run that has failed, although it has committed. */
     @Test
     @Slow
-    void anOpenInputWithoutDataFailsNoLongRunOnAnOlderServer() throws IOException {
+    void anOpenInputWithoutDataFailsNoLongRunIfNoGatewayReports() throws IOException {
         shop.reportsLogins = false;
         String[] words = FakeCustomers.words("shop/*", "cat").toArray(String[]::new);
         Pipe pipe = Pipe.open();
@@ -161,7 +161,7 @@ class EachOutcomeTest extends EachFixture {
     }
 
     @Test
-    void anOlderServerIsAskedWhetherTheBranchWasWoken_andCannotCheckARun() {
+    void withoutAGatewaysReport_aRehearsalAsksWhetherTheBranchWasWoken_andARunIsNotChecked() {
         shop.reportsLogins = false;
 
         expect(1, unconnected("shop/* --rehearse", "true"), "Rehearsals: 1 failed, 3 not run.");
@@ -358,20 +358,6 @@ class EachOutcomeTest extends EachFixture {
         expect(0, shop.each(options, "true"));
 
         assertEquals("template", shop.runs());
-    }
-
-    @Test
-    void aPointThatAnOlderServerIgnoresIsNoProblem_ifTheKeyMayNotDeleteIt() {
-        shop.add("template");
-        shop.intercept = request -> Optional.of(
-                        request.endsWith("/migration-point")
-                                ? FakePlatform.error(404, "NotFound", "there is no such route")
-                                : FakePlatform.error(403, "Forbidden", "the key lacks can_delete"))
-                .filter(any -> request.startsWith("DELETE"));
-
-        Outcome outcome = expect(0, shop.each("shop/template", "true"));
-
-        assertFalse(outcome.err().contains("new branches"), outcome.err());
     }
 
     @Test

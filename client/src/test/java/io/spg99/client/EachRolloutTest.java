@@ -113,11 +113,11 @@ class EachRolloutTest extends EachFixture {
     }
 
     @Test
-    void aServerThatLetsNoDatabaseSleepEarlyIsNamedOnce() {
-        shop.intercept = request -> Optional.of(FakePlatform.error(404, "NotFound", "there is nothing at this path"))
+    void aKeyThatLetsNoDatabaseSleepEarlyIsNamedOnce() {
+        shop.intercept = request -> Optional.of(FakePlatform.error(403, "Forbidden", "the key lacks can_scale"))
                 .filter(any -> request.endsWith("/sleep-if-unused"));
 
-        expect(0, shop.each("shop/* --parallel 1", "true"), "idle timeout, because the server is of an older release");
+        expect(0, shop.each("shop/* --parallel 1", "true"), "idle timeout, because the API key lacks can_scale");
 
         assertEquals(1, shop.requests(".*/sleep-if-unused").size());
     }

@@ -50,7 +50,7 @@ final class FakeCustomers implements AutoCloseable {
     /** Gets each of {@link #requests} first, and may answer it. */
     volatile Function<String, Optional<Api.Answer>> intercept = request -> Optional.empty();
 
-    /** It is false for a server of release 0.5.0. */
+    /** It is false if no Gateway answers. */
     volatile boolean reportsLogins = true;
 
     private final Path directory;

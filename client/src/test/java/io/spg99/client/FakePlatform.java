@@ -27,10 +27,10 @@ final class FakePlatform implements AutoCloseable {
 
     private static final String PASSWORD = "geheim";
 
-    private static final String DESCRIPTION = """
-            {"paths": {"/v2/tenants": {}, "/v2/tenants/{t}/dbs": {}, "/v2/tenants/{t}/dbs/{d}": {},
-              "/v2/tenants/{t}/dbs/{d}/queries/{q}/cancel": {}, "/v2/keys/{k}": {}}}
-            """;
+private static final String DSN = "postgres://tnt_a:" + PASSWORD + "@db.example:6432/{database}?sslmode=require";
+
+    private static final String SETTINGS = """
+            {"postgres_version": 17, "postgres_versions": [17]}""";
 
     /** What a command has left. */
     record Outcome(int exitCode, String out, String err) {}
@@ -133,9 +133,7 @@ final class FakePlatform implements AutoCloseable {
                     .orElse(null);
         }
         if (answer == null) {
-            boolean open = path.equals("/v2/openapi.json");
-            answer = open
-                            || ("Bearer " + KEY)
+            answer = ("Bearer " + KEY)
                                     .equals(exchange.getRequestHeaders().getFirst("Authorization"))
                     ? answer(method, path.split("/"), body)
                     : error(401, "Unauthorized", "send a valid API key");
@@ -160,7 +158,7 @@ final class FakePlatform implements AutoCloseable {
                         ? page(tenants.keySet().stream()
                                 .map(FakePlatform::tenant)
                                 .toList())
-                        : new Api.Answer(200, DESCRIPTION);
+                        : new Api.Answer(200, SETTINGS);
             case "POST 3" -> {
                 tenants.put(Json.parse(body).get("name").text(), new LinkedHashMap<>());
                 yield good(
@@ -179,8 +177,7 @@ final class FakePlatform implements AutoCloseable {
                                 Json.object()
                                         .with(
                                                 "dsn_template",
-                                                "postgres://tnt_a:" + PASSWORD
-                                                        + "@db.example:6432/{database}?sslmode=require"))
+                                                DSN))
                         : tenants.containsKey(path[3])
                                 ? page(List.copyOf(databases(path[3]).values()))
                                 : missing();
@@ -203,7 +200,10 @@ final class FakePlatform implements AutoCloseable {
             default ->
                 find(path[3], path[5])
                         .map(database -> {
-                            if (method.equals("DELETE")) {
+if (path.length == 7 && path[6].equals("credentials")) {
+return good(200, Json.object().with("dsn", DSN.replace("{database}", path[5])));
+}
+if (method.equals("DELETE")) {
                                 databases(path[3]).remove(path[5]);
                             } else if (method.equals("PATCH")) {
                                 Json.parse(body).fields().forEach(database::with);
@@ -232,7 +232,12 @@ final class FakePlatform implements AutoCloseable {
         return good(status, Json.object().with("error", error).with("message", message));
     }
 
-    /** Runs a command of the client as a user who has this server in the environment, and no terminal. */
+    /** @param details JSON with single quotes */
+static Api.Answer refusal(int status, String message, String details) {
+return good(status, Json.object().with("message", message).with("details", Json.parse(details.replace('\'', '"'))));
+}
+
+/** Runs a command of the client as a user who has this server in the environment, and no terminal. */
     Outcome run(String... words) {
         return run(Map.of("SPG99_URL", url(), "SPG99_TOKEN", KEY), Path.of(""), "", words);
     }

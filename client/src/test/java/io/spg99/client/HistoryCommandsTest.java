@@ -123,7 +123,6 @@ class HistoryCommandsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             db branch acme/shop other/preview       | 2 | name it acme/preview
-            db branch acme/older preview            | 1 | is too old for 'spg99 db branch'
             db restore acme/shop                    | 2 | either --at MOMENT or --undo
             db restore acme/shop --undo --at 1h     | 2 | either --at MOMENT or --undo
             db restore acme/shop --at 2026-12-26Z   | 2 | to 2026-12-26 00:00:00 UTC? Its open transactions can fail.
@@ -139,7 +138,6 @@ class HistoryCommandsTest {
             db delete acme/shop                     | 2 | Its branches stay, with their data: preview. Confirm with
             """)
     void nothingIsChangedWithoutAClearOrder(String call, int exitCode, String words) {
-        platform.add("acme", "older");
         branch("orphan", "shop").with("parent_id", "an earlier shop");
         Outcome outcome = run(call);
         assertTrue(outcome.exitCode() == exitCode && outcome.err().contains(words), outcome.toString());

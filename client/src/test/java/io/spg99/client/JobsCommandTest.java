@@ -176,11 +176,8 @@ class JobsCommandTest {
     }
 
     @Test
-    void anImportIntoThePreviousReleaseLeavesTheSettingAlone_andARefusalIsOnlyAWarning() {
-        assertEquals("", endImport(true));
-        assertEquals(List.of(), platform.changes);
-
-        shop.with("jobs", false);
+    void aRefusalToTurnOnTheJobsOfAnImportIsOnlyAWarning() {
+shop.with("jobs", false);
         platform.answers.put(SHOP + "/jobs", FakePlatform.error(403, "Forbidden", "this key may not"));
         assertContains(endImport(true), "still off in acme/shop", "this key may not", "--jobs on");
     }

@@ -159,7 +159,7 @@ class NodeCommandsTest {
         platform.add("acme", "shop");
         String path = "/v2/tenants/acme/dbs/shop/credentials";
         platform.answers.put(path, new Api.Answer(200, "{}"));
-        assertTrue(dsn("uri").err().contains("lists no Gateways"));
+        assertTrue(dsn("uri").err().contains("has no Gateway"));
 
         platform.answers.put(path, new Api.Answer(200, """
                 {"dsn": "postgres://tnt_a:geheim@localhost:6432/shop?sslmode=require",

@@ -64,18 +64,6 @@ class UpgradeCommandTest {
     }
 
     @Test
-    void aServerThatKnowsNoTrialsStillUpgrades() throws IOException {
-        try (FakePlatform platform = new FakePlatform()) {
-            platform.answers.put(SHOP + "/upgrade", FakePlatform.error(400, "BadRequest", "unknown field \"trial\""));
-            platform.afterChange = () -> answerWith(platform, "'from_version': 17");
-
-            assertEquals(0, upgrade(platform, "").exitCode());
-
-            assertEquals(List.of("false", "null", "null"), sent(platform, "trial"));
-        }
-    }
-
-    @Test
     void aCheckAsksAgainWhileItsTrialRuns() throws IOException {
         try (FakePlatform platform = new FakePlatform()) {
             answerWith(platform, "'from_version': 17, 'trial': 'running', 'trial_id': 'a'");
@@ -167,7 +155,7 @@ class UpgradeCommandTest {
                 answerWith(platform, report);
                 if (platform.bodies.size() == 1) {
                     platform.answers.put(
-                            SHOP + "/upgrade", FakePlatform.error(400, "BadRequest", "unknown field \"drop_slots\""));
+                            SHOP + "/upgrade", FakePlatform.refusal(400, "unknown field", "{'field': 'drop_slots', 'unknown': true}"));
                 }
             };
 

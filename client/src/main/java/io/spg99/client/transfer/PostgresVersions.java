@@ -14,9 +14,6 @@ public record PostgresVersions(int standard, Set<Integer> installed) {
     /** Every platform has this version. */
     public static final int BUNDLED = 17;
 
-    /** The versions of a platform that does not report any. */
-    public static final PostgresVersions ONLY_BUNDLED = new PostgresVersions(BUNDLED, Set.of(BUNDLED));
-
     static final int OLDEST_SOURCE = 12;
     public static final int NEWEST_SOURCE = 18;
 

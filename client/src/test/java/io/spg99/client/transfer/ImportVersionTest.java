@@ -15,6 +15,6 @@ class ImportVersionTest {
         assertEquals(18, new PostgresVersions(17, both).forSource(Optional.of(18)));
         assertEquals(17, new PostgresVersions(17, both).forSource(Optional.empty()));
         assertEquals(18, new PostgresVersions(18, both).forSource(Optional.of(17)));
-        assertEquals(17, PostgresVersions.ONLY_BUNDLED.forSource(Optional.of(18)));
+        assertEquals(17, new PostgresVersions(17, Set.of(17)).forSource(Optional.of(18)));
     }
 }

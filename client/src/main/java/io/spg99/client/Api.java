@@ -362,7 +362,7 @@ final class Api {
     }
 
     Failure failure(String path, Answer answer) {
-        String message = Refusals.reworded(command, message(answer));
+        String message = Refusals.reworded(command, answer.json().get("details"), message(answer));
         return switch (answer.status()) {
             case HttpURLConnection.HTTP_UNAUTHORIZED ->
                 Failure.notAllowed(
@@ -372,8 +372,7 @@ final class Api {
                                 : "%s rejected the API key in %s: it is wrong, revoked or expired%s"
                                         .formatted(server.url(), server.keyOrigin(), howToGetAKey()));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
-            case HttpURLConnection.HTTP_NOT_FOUND ->
-                Failure.failed(Refusals.notFound(path, answer, message));
+            case HttpURLConnection.HTTP_NOT_FOUND -> Failure.failed(Refusals.notFound(path, answer, message));
             default -> {
                 if (answer.isError("OperationDisabled")) {
                     yield Failure.notAllowed(message);

@@ -202,8 +202,7 @@ final class ApplyCommand {
 
     /** An operator can change some defaults. A setting that the server does not list has its declared one. */
     static Map<String, Json> defaults(Api api) {
-        Map<String, Json> listed =
-                byName(api.get("/v2/database-settings").items("items"));
+        Map<String, Json> listed = byName(api.get("/v2/database-settings").items("items"));
         Map<String, Json> defaults = new LinkedHashMap<>();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             Json value = listed.getOrDefault(setting.field(), Json.NULL).get("default");

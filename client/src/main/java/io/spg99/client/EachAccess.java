@@ -211,7 +211,7 @@ final class EachAccess {
         try {
             Api.Answer answer = call.api().send("POST", name.path() + "/sleep-if-unused", "");
             if (answer.status() == HttpURLConnection.HTTP_FORBIDDEN && !staysAwake.getAndSet(true)) {
- progress.say("The databases stay awake for their idle timeout, because the API key lacks can_scale.");
+                progress.say("The databases stay awake for their idle timeout, because the API key lacks can_scale.");
             }
         } catch (Failure e) {
             // The database then sleeps after its idle timeout.

@@ -164,8 +164,7 @@ final class EachProgram implements EachTask {
     private Seen unchecked() {
         ofRuns.cannotBeChecked();
         if (!saidUnchecked.getAndSet(true)) {
-            progress.say(
-                    "A Gateway does not answer, so nothing checks that the programs connect.");
+            progress.say("A Gateway does not answer, so nothing checks that the programs connect.");
         }
         return Seen.NOT_REPORTED;
     }

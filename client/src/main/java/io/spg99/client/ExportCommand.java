@@ -21,9 +21,9 @@ final class ExportCommand {
                     "FILE must name a file; 'spg99 pg_dump %s' writes to standard output".formatted(name));
         }
         // A mistyped name fails before anything else is checked.
-call.api().get(name.path());
-Moment moment = Moment.of(call);
-// A machine without any programs fails before it has created a branch.
+        call.api().get(name.path());
+        Moment moment = Moment.of(call);
+        // A machine without any programs fails before it has created a branch.
         ClientPrograms.find(call.environment(), PostgresVersions.BUNDLED);
         LimitedKey.transfer(call, "export", () -> export(call, name, moment, path));
     }

@@ -80,8 +80,7 @@ final class FollowCommands {
     /** Returns why the operator does not allow the source's address. */
     private static Optional<String> refusal(Call call, Endpoint source) {
         String host = source.parameters().getOrDefault("hostaddr", source.host());
-        Json verdict = call.api()
-                .get(Api.query("/v2/subscription-source", "host", host));
+        Json verdict = call.api().get(Api.query("/v2/subscription-source", "host", host));
         return verdict.isNull("reason") ? Optional.empty() : Optional.of(verdict.text("reason"));
     }
 

@@ -33,8 +33,7 @@ final class HistoryCommand {
                         call.value("--before").orElse("")));
         Json database = call.api().get(name.path());
         BranchTree tree = new BranchTree(database, call.api().all(name.listPath()));
-        List<Json> points = call.api()
-                .get(name.path() + "/restore-points").items("items");
+        List<Json> points = call.api().get(name.path() + "/restore-points").items("items");
         Output output = call.output();
         if (output.isTable()) {
             output.one(overview(history, database));

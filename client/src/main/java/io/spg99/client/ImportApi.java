@@ -81,8 +81,11 @@ final class ImportApi implements Platform {
 
     private PostgresVersions offered() {
         Json answer = call.api().get("/v2/database-settings");
-return new PostgresVersions((int) answer.number(PostgresOptions.VERSION),
- answer.items("postgres_versions").stream().map(version -> Integer.valueOf(version.text())).collect(Collectors.toSet()));
+        return new PostgresVersions(
+                (int) answer.number(PostgresOptions.VERSION),
+                answer.items("postgres_versions").stream()
+                        .map(version -> Integer.valueOf(version.text()))
+                        .collect(Collectors.toSet()));
     }
 
     @Override
@@ -97,11 +100,11 @@ return new PostgresVersions((int) answer.number(PostgresOptions.VERSION),
         }
         String field = DatabaseSetting.LOCALE.field();
         if (locale.isPresent() && !body.has(field)) {
- body.with(field, locale.get());
-}
-String id = call.api().post(name.listPath(), body).text("id");
-created = true;
-return id;
+            body.with(field, locale.get());
+        }
+        String id = call.api().post(name.listPath(), body).text("id");
+        created = true;
+        return id;
     }
 
     @Override

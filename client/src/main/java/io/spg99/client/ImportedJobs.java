@@ -23,7 +23,7 @@ record ImportedJobs(Call call, Progress progress) {
         DatabaseName name = call.database();
         try {
             Json database = call.api().get(name.path());
-Json jobs = call.api().get(Api.query(JobsCommand.path(name), "limit", "1"));
+            Json jobs = call.api().get(Api.query(JobsCommand.path(name), "limit", "1"));
             long total = (long) jobs.number("total");
             String has = "%s has %s, in the time zone %s."
                     .formatted(name, Plural.of(total, "scheduled job"), jobs.text("time_zone"));

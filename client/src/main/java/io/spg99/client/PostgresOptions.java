@@ -53,8 +53,7 @@ final class PostgresOptions {
         String advice = settings.number(VERSION) > database.number(VERSION)
                 ? "run 'spg99 db upgrade %s --to %s' first".formatted(name, settings.text(VERSION))
                 : "name that version, because 'spg99 db upgrade' cannot lower it";
-        throw Failure.failed(
-                "the database runs on PostgreSQL %s: %s".formatted(database.text(VERSION), advice));
+        throw Failure.failed("the database runs on PostgreSQL %s: %s".formatted(database.text(VERSION), advice));
     }
 
     /** @throws Failure if a new database with these settings would need a version that is not installed */

@@ -20,7 +20,7 @@ final class Preflight {
             return;
         }
         Json key = api.get("/v2/keys/current");
-changes.forEach(change -> checkRights(api, key, change));
+        changes.forEach(change -> checkRights(api, key, change));
         checkPlan(api, changes);
         checkVersions(api, changes);
         changes.stream()

@@ -5,45 +5,46 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Rewrites the API's error messages for users of the command line. The API advises its callers with routes, query
- * parameters and fields; a user needs the names that were typed, commands and options.
+ * Tells the API's errors in the terms of the command line. An error's details list the routes, parameters and fields
+ * that its message names, and a user needs commands and options in their place.
  */
 final class Refusals {
 
-    private static final Pattern FIELD =
-            Pattern.compile("(?:query parameter|field) \"(?:from\\.)?(\\w+)\"|\"(to|until)\"");
-    private static final Pattern SETTING =
-            Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode|size(?= too))\\b");
-    private static final Pattern FLAG = Pattern.compile("\\b(cascade|force)=true");
-    private static final Pattern ROUTE_ADVICE = Pattern.compile("[:;] (?:GET|POST|PUT|PATCH|DELETE) .*");
-
-    private static final Pattern ROUTE = Pattern.compile("GET ([^\\s,;]+)");
-
     /** The commands that show what a route shows. */
     private static final Map<String, String> COMMANDS = Map.of(
-            "/v2/health", "status",
-            "/v2/dbs?deleted=true", "db list --deleted",
-            "…/dbs", "db list TENANT",
-            "…/restore-points", "point list TENANT/DB",
-            "/v2/tenants", "tenant list",
-            "/v2/keys", "key list",
-            "/v2/nodes", "nodes",
-            "/v2/rotation", "rotate status",
-            "/v2/timelines/unknown", "timelines list");
+            "GET /v2/health", "status",
+            "GET /v2/dbs?deleted=true", "db list --deleted",
+            "GET …/dbs", "db list TENANT",
+            "GET …/clients", "clients TENANT/DB",
+            "GET …/restore-points", "point list TENANT/DB",
+            "GET /v2/tenants", "tenant list",
+            "GET /v2/nodes", "nodes",
+            "GET /v2/safekeeper-groups", "groups",
+            "GET /v2/timelines/unknown", "timelines list");
 
-    /** The options that fill a field of another name. */
+    /** The options that fill a field of another name. The option {@code --profile} fills none. */
     private static final Map<String, List<String>> OPTIONS = Map.of(
-            "expires_at", List.of("--expires", "--valid"),
-            "expires_in", List.of("--expires"),
-            "drop_slots", List.of("--drop-slots", "--yes"),
-            "permissions", List.of("--can"),
-            "claims", List.of("--claim"),
-            "search", List.of("--grep"));
+            "expires_at",
+            List.of("--expires", "--valid"),
+            "expires_in",
+            List.of("--expires"),
+            "drop_slots",
+            List.of("--drop-slots", "--yes"),
+            "permissions",
+            List.of("--can"),
+            "claims",
+            List.of("--claim"),
+            "profile",
+            List.of(),
+            "search",
+            List.of("--grep"));
+
+    /** The words for fields for which the command has no option. */
+    private static final Map<String, String> WITHOUT_OPTION =
+            Map.of("name", "the name", "profile", "the size", "force", "'spg99 db delete --force'");
 
     private Refusals() {}
 
@@ -53,34 +54,42 @@ final class Refusals {
     }
 
     static boolean isUnknownField(Api.Answer answer, String field) {
-Json details = answer.json().get("details");
-return details.isTrue("unknown") && details.text("field").equals(field);
+        Json details = answer.json().get("details");
+        return details.isTrue("unknown") && details.text("field").equals(field);
     }
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */
-    static String reworded(Command command, String message) {
-        String text = ROUTE.matcher(message)
-                .replaceAll(route -> Matcher.quoteReplacement(Optional.ofNullable(COMMANDS.get(route.group(1)))
-                        .map(name -> "'spg99 " + name + "'")
-                        .orElse(route.group())))
-                .replaceFirst("POST /v2/tenants/([\\w$-]+)/credentials/rotate", "'spg99 tenant rotate $1'")
-                .replace(" that \"from\" names", "")
-                .replaceFirst("GET /v2/tenants/([\\w$-]+)/dbs/([\\w$-]+) ", "'spg99 db show $1/$2' ")
-                .replaceFirst("must be an array (?:of words|with values)", "takes values")
-                .replace("one of " + Arrays.toString(Size.values()), Size.choices())
-                .replace("field \"profile\"", "the size")
-                .replace("nothing at this path", "nothing of that name")
-                .replace("or null for no expiry", "or never")
-                .replace("use scope account", "leave out --tenant");
-        text = ROUTE_ADVICE.matcher(text).replaceFirst("");
-        text = FLAG.matcher(text)
-                .replaceAll(flag -> command.find("--" + flag.group(1)).isPresent()
-                        ? "--" + flag.group(1)
-                        : "'spg99 db delete --force'");
-        text = FIELD.matcher(text)
-                .replaceAll(field -> Matcher.quoteReplacement(
-                        option(command, field.group(1) == null ? field.group(2) : field.group(1))));
-        return SETTING.matcher(text).replaceAll(setting -> option(command, setting.group()));
+    static String reworded(Command command, Json details, String message) {
+        String text = message;
+        for (Json mention : details.items("mentions")) {
+            text = translated(command, text, mention.text());
+        }
+        return details.has("field")
+                ? withOption(command, text, details.text("field"))
+                        .replace("one of " + Arrays.toString(Size.values()), Size.choices())
+                : text;
+    }
+
+    private static String translated(Command command, String message, String mention) {
+        if (COMMANDS.containsKey(mention)) {
+            return message.replace(mention, "'spg99 %s'".formatted(COMMANDS.get(mention)));
+        }
+        if (mention.endsWith("/credentials/rotate")) {
+            return message.replace(mention, "'spg99 tenant rotate %s'".formatted(mention.split("/", -1)[3]));
+        }
+        String labelled = withOption(command, message, mention);
+        if (mention.contains("/") || !labelled.equals(message)) {
+            return labelled;
+        }
+        String quoted = '"' + mention + '"';
+        return message.replace(
+                message.contains(quoted) ? quoted : mention, option(command, mention.replace("=true", "")));
+    }
+
+    /** Puts the option in the place of a field that the message introduces as one. */
+    static String withOption(Command command, String message, String field) {
+        String option = option(command, field.replace("from.", ""));
+        return message.replace("field \"" + field + '"', option).replace("query parameter \"" + field + '"', option);
     }
 
     /** Returns the option of {@code command} that fills a field, or else a name for the field. */
@@ -88,7 +97,7 @@ return details.isTrue("unknown") && details.text("field").equals(field);
         return OPTIONS.getOrDefault(field, List.of("--" + field.replace('_', '-'))).stream()
                 .filter(option -> command.find(option).isPresent())
                 .findFirst()
-                .orElse(field.equals("name") ? "the name" : field);
+                .orElse(WITHOUT_OPTION.getOrDefault(field, field));
     }
 
     /** Returns the message of a 404, with the name that was asked for in {@code path}. */

@@ -36,7 +36,7 @@ final class TableRestoreCommand {
                 .formatted(table, moment, begun.text("branch")));
         Json ended = await(call, path + Api.path(begun.text("id")), begun);
         if (ended.isNull("result")) {
-            throw Failure.failed(Refusals.reworded(call.command(), ended.text("error")));
+            throw Failure.failed(Refusals.withOption(call.command(), ended.text("error"), "allow_published"));
         }
         print(call, ended.get("result"));
     }

@@ -3,7 +3,6 @@ package io.spg99.client;
 import io.spg99.settings.Plural;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** {@code spg99 db upgrade}. */
@@ -31,9 +30,8 @@ final class UpgradeCommand {
     private static void run(Call call) {
         DatabaseName name = call.database();
         String to = call.required("--to");
-        Json report = call.has("--check")
-                ? check(call, request(call))
-                : checkWithoutTrial(call, path(call), request(call));
+        Json report =
+                call.has("--check") ? check(call, request(call)) : checkWithoutTrial(call, path(call), request(call));
         List<Json> obstacles = report.items("obstacles");
         if (call.has("--check") || !obstacles.isEmpty()) {
             print(call, report);
@@ -88,7 +86,7 @@ final class UpgradeCommand {
 
     /** The upgrade makes a whole trial anyway. */
     static Json checkWithoutTrial(Call call, String path, Json request) {
-return call.api().post(path, request.with("check", true).with(TRIAL, false));
+        return call.api().post(path, request.with("check", true).with(TRIAL, false));
     }
 
     private static String path(Call call) {

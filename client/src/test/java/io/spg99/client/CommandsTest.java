@@ -218,40 +218,48 @@ class CommandsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            db show acme/shp | /v2/tenants/acme/dbs/shp | 404 | there is no such database: GET …/dbs | \
+            db show acme/shp | /v2/tenants/acme/dbs/shp | 404 | {'missing': 'database'} | none | \
             there is no database 'acme/shp': 'spg99 db list acme' lists the tenant's databases, and with --deleted the deleted ones
-            db create acne/x | /v2/tenants/acne/dbs | 404 | there is no such tenant: GET /v2/tenants lists those | \
+            db create acne/x | /v2/tenants/acne/dbs | 404 | {'missing': 'tenant'} | none | \
             there is no tenant 'acne': 'spg99 tenant list' lists the tenants
-            key revoke ci | /v2/keys/ci | 404 | there is no such API key: GET /v2/keys lists those there are | \
+            key revoke ci | /v2/keys/ci | 404 | {'missing': 'api_key'} | none | \
             there is no API key with the ID 'ci': 'spg99 key list' lists the IDs
-            queries a/b --cancel 7 | /v2/tenants/a/dbs/b/queries/7/cancel | 404 | this query is not running: GET … | \
+            queries a/b --cancel 7 | /v2/tenants/a/dbs/b/queries/7/cancel | 404 | {'missing': 'query'} | none | \
             query '7' is not running: 'spg99 queries a/b --running' lists the running ones
-            tenant delete acme | /v2/tenants/acme | 409 | delete them first, or use cascade=true | \
-            delete them first, or use --cascade
-            db delete a/b | /v2/tenants/a/dbs/b | 409 | close them, or delete with force=true | \
-            close them, or delete with --force
-            usage | /v2/account/usage | 400 | query parameter "from" must be before "to" | --from must be before --to
-            key create ci | /v2/keys | 400 | field "expires_at" is in the past | --expires is in the past
-            token create | /v2/nodes/tokens | 400 | field "expires_at" must be within | --valid must be within
-            db set a/b --size L3 | /v2/tenants/a/dbs/b | 400 | raise max_profile | raise --max-profile
-            db scale a/b XL | /v2/tenants/a/dbs/b/scale | 400 | field "profile" must be one of [L1, L2, L3, L4, L5] | \
+            tenant delete acme | /v2/tenants/acme | 409 | {'mentions': ['cascade=true']} | \
+            delete them first, or use cascade=true | delete them first, or use --cascade
+            tenant delete acme | /v2/tenants/acme | 409 | {'mentions': ['force=true']} | \
+            delete it with force=true | delete it with 'spg99 db delete --force'
+            db delete a/b | /v2/tenants/a/dbs/b | 409 | {'mentions': ['force=true']} | \
+            close them, or delete with force=true | close them, or delete with --force
+            usage | /v2/account/usage | 400 | {'field': 'from', 'mentions': ['to']} | \
+            query parameter "from" must be before "to", up to a year | --from must be before --to, up to a year
+            key create ci | /v2/keys | 400 | {'field': 'expires_at'} | \
+            field "expires_at" is in the past | --expires is in the past
+            token create | /v2/nodes/tokens | 400 | {'field': 'expires_at'} | \
+            field "expires_at" must be within | --valid must be within
+            db set a/b --size L3 | /v2/tenants/a/dbs/b | 400 | {'field': 'size', 'mentions': ['max_profile']} | \
+            size L3 is too large: raise max_profile | size L3 is too large: raise --max-profile
+            db scale a/b XL | /v2/tenants/a/dbs/b/scale | 400 | {'field': 'profile'} | \
+            field "profile" must be one of [L1, L2, L3, L4, L5] | \
                 the size must be one of L1 (0.5 CPU, 512 MiB), L2 (1 CPU, 1 GiB), L3 (2 CPUs, 2 GiB), \
             L4 (4 CPUs, 4 GiB), L5 (8 CPUs, 8 GiB)
-            db set a/b --autoscale on | /v2/tenants/a/dbs/b | 400 | set max_profile or size too | \
-                set --max-profile or --size too
-            db start a/b | /v2/tenants/a/dbs/b/start | 409 | not yet: GET /v2/tenants/a/dbs/b shows the state | \
-                not yet: 'spg99 db show a/b' shows the state
-            tenant list | /v2/tenants | 503 | it starts: GET /v2/health says why | it starts: 'spg99 status' says why
-            point list a/b | /v2/tenants/a/dbs/b/restore-points | 409 | none: GET …/restore-points lists its points | \
-                    none: 'spg99 point list TENANT/DB' lists its points
-            db show a/b | /v2/tenants/a/dbs/b | 409 | rotate that with POST /v2/tenants/a/credentials/rotate | \
-                    rotate that with 'spg99 tenant rotate a'
-            queries a/b | /v2/tenants/a/dbs/b/queries | 400 | query parameter "since" must be before "until" | \
-                    --since must be before --until
-            tenant list | /v2/tenants | 409 | it is busy: POST /v2/later helps | it is busy
+            db set a/b --autoscale on | /v2/tenants/a/dbs/b | 400 | {'mentions': ['max_profile', 'size']} | \
+            set max_profile or size too | set --max-profile or --size too
+            tenant list | /v2/tenants | 503 | {'mentions': ['GET /v2/health']} | \
+            it starts: GET /v2/health says why | it starts: 'spg99 status' says why
+            point list a/b | /v2/tenants/a/dbs/b/restore-points | 409 | {'mentions': ['GET …/restore-points']} | \
+            none: GET …/restore-points lists its points | none: 'spg99 point list TENANT/DB' lists its points
+            db show a/b | /v2/tenants/a/dbs/b | 409 | {'mentions': ['POST /v2/tenants/a/credentials/rotate']} | \
+            rotate that with POST /v2/tenants/a/credentials/rotate | rotate that with 'spg99 tenant rotate a'
+            queries a/b | /v2/tenants/a/dbs/b/queries | 400 | {'field': 'since', 'mentions': ['until']} | \
+            query parameter "since" must be before "until" | --since must be before --until
+            tenant list | /v2/tenants | 409 | {'mentions': ['POST /v2/later']} | POST /v2/later helps | POST /v2/later helps
+            db show a/b | /v2/tenants/a/dbs/b | 409 | {} | "max_profile" is protected | "max_profile" is protected
             """)
-    void anErrorOfTheApiIsToldInTheTermsOfTheCommand(String call, String path, int status, String said, String told) {
-        platform.answers.put(path, FakePlatform.error(status, "Refused", said));
+    void anErrorOfTheApiIsToldInTheTermsOfTheCommand(
+            String call, String path, int status, String details, String said, String told) {
+        platform.answers.put(path, FakePlatform.refusal(status, said, details));
         assertEquals("spg99: " + told + "\n", platform.run(call.split(" ")).err());
     }
 
@@ -669,11 +677,7 @@ class CommandsTest {
     }
 
     @Test
-    void theDetailsOfAnErrorDecideWhateverItsMessageSays() {
-        Api.Answer missing = new Api.Answer(404, "{\"message\":\"reworded\",\"details\":{\"missing\":\"tenant\"}}");
-        platform.answers.put("/v2/tenants/acne/dbs", missing);
-        assertRefused(Failure.FAILED, "there is no tenant 'acne'", "db", "create", "acne/x");
-
+    void onlyTheDetailsOfAnErrorSayThatAFieldIsUnknown() {
         Api.Answer unknown = new Api.Answer(400, "{\"details\":{\"field\":\"locale\",\"unknown\":true}}");
         Api.Answer invalid = new Api.Answer(400, "{\"details\":{\"field\":\"locale\"}}");
         assertTrue(Refusals.isUnknownField(unknown, "locale"));

@@ -27,7 +27,7 @@ final class FakePlatform implements AutoCloseable {
 
     private static final String PASSWORD = "geheim";
 
-private static final String DSN = "postgres://tnt_a:" + PASSWORD + "@db.example:6432/{database}?sslmode=require";
+    private static final String DSN = "postgres://tnt_a:" + PASSWORD + "@db.example:6432/{database}?sslmode=require";
 
     private static final String SETTINGS = """
             {"postgres_version": 17, "postgres_versions": [17]}""";
@@ -133,8 +133,7 @@ private static final String DSN = "postgres://tnt_a:" + PASSWORD + "@db.example:
                     .orElse(null);
         }
         if (answer == null) {
-            answer = ("Bearer " + KEY)
-                                    .equals(exchange.getRequestHeaders().getFirst("Authorization"))
+            answer = ("Bearer " + KEY).equals(exchange.getRequestHeaders().getFirst("Authorization"))
                     ? answer(method, path.split("/"), body)
                     : error(401, "Unauthorized", "send a valid API key");
         }
@@ -172,12 +171,7 @@ private static final String DSN = "postgres://tnt_a:" + PASSWORD + "@db.example:
             }
             case "GET 5" ->
                 path[4].equals("credentials")
-                        ? good(
-                                200,
-                                Json.object()
-                                        .with(
-                                                "dsn_template",
-                                                DSN))
+                        ? good(200, Json.object().with("dsn_template", DSN))
                         : tenants.containsKey(path[3])
                                 ? page(List.copyOf(databases(path[3]).values()))
                                 : missing();
@@ -200,10 +194,10 @@ private static final String DSN = "postgres://tnt_a:" + PASSWORD + "@db.example:
             default ->
                 find(path[3], path[5])
                         .map(database -> {
-if (path.length == 7 && path[6].equals("credentials")) {
-return good(200, Json.object().with("dsn", DSN.replace("{database}", path[5])));
-}
-if (method.equals("DELETE")) {
+                            if (path.length == 7 && path[6].equals("credentials")) {
+                                return good(200, Json.object().with("dsn", DSN.replace("{database}", path[5])));
+                            }
+                            if (method.equals("DELETE")) {
                                 databases(path[3]).remove(path[5]);
                             } else if (method.equals("PATCH")) {
                                 Json.parse(body).fields().forEach(database::with);
@@ -233,11 +227,12 @@ if (method.equals("DELETE")) {
     }
 
     /** @param details JSON with single quotes */
-static Api.Answer refusal(int status, String message, String details) {
-return good(status, Json.object().with("message", message).with("details", Json.parse(details.replace('\'', '"'))));
-}
+    static Api.Answer refusal(int status, String message, String details) {
+        return good(
+                status, Json.object().with("message", message).with("details", Json.parse(details.replace('\'', '"'))));
+    }
 
-/** Runs a command of the client as a user who has this server in the environment, and no terminal. */
+    /** Runs a command of the client as a user who has this server in the environment, and no terminal. */
     Outcome run(String... words) {
         return run(Map.of("SPG99_URL", url(), "SPG99_TOKEN", KEY), Path.of(""), "", words);
     }

@@ -177,7 +177,7 @@ class JobsCommandTest {
 
     @Test
     void aRefusalToTurnOnTheJobsOfAnImportIsOnlyAWarning() {
-shop.with("jobs", false);
+        shop.with("jobs", false);
         platform.answers.put(SHOP + "/jobs", FakePlatform.error(403, "Forbidden", "this key may not"));
         assertContains(endImport(true), "still off in acme/shop", "this key may not", "--jobs on");
     }

@@ -155,7 +155,8 @@ class UpgradeCommandTest {
                 answerWith(platform, report);
                 if (platform.bodies.size() == 1) {
                     platform.answers.put(
-                            SHOP + "/upgrade", FakePlatform.refusal(400, "unknown field", "{'field': 'drop_slots', 'unknown': true}"));
+                            SHOP + "/upgrade",
+                            FakePlatform.refusal(400, "unknown field", "{'field': 'drop_slots', 'unknown': true}"));
                 }
             };
 

@@ -187,9 +187,10 @@ public final class DeletedRows {
     }
 
     private static void undeleteTenant(Connection connection, DatabaseSpec names) throws SQLException {
-        Supplier<CatalogConflict> taken =
-                () -> new CatalogConflict("the database's tenant was deleted, and another tenant has the name \""
-                        + names.tenant() + "\" now: give the deleted one a free name in field \"tenant\"");
+        Supplier<CatalogConflict> taken = () -> new CatalogConflict(
+                "the database's tenant was deleted, and another tenant has the name \"" + names.tenant()
+                        + "\" now: give the deleted one a free name in field \"tenant\"",
+                "tenant");
         String undelete = "UPDATE catalog.tenant SET name = ?, deleting = false WHERE id = ? AND name IS NULL";
         if (updateUnique(connection, taken, undelete, names.tenant(), names.tenantId()) == 0) {
             throw new CatalogConflict("the tenant is still being deleted: try again when it is gone");
@@ -202,8 +203,10 @@ public final class DeletedRows {
     }
 
     private static void name(Connection connection, DatabaseSpec names) throws SQLException {
-        Supplier<CatalogConflict> taken = () -> new CatalogConflict("another database has the name \"" + names.name()
-                + "\" now: give the deleted one a free name in field \"name\"");
+        Supplier<CatalogConflict> taken = () -> new CatalogConflict(
+                "another database has the name \"" + names.name()
+                        + "\" now: give the deleted one a free name in field \"name\"",
+                "name");
         updateUnique(connection, taken, """
                 UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
                 WHERE id = ?""", names.name(), names.name(), names.databaseId());

@@ -175,8 +175,10 @@ public final class Tenants {
             lock(connection, tenantId);
             List<String> databases = databases(connection, tenantId);
             if (!databases.isEmpty() && !cascade) {
-                throw new CatalogConflict("the tenant has " + Plural.of(databases.size(), "database") + ": delete "
-                        + (databases.size() == 1 ? "it" : "them") + " first, or use cascade=true");
+                throw new CatalogConflict(
+                        "the tenant has " + Plural.of(databases.size(), "database") + ": delete "
+                                + (databases.size() == 1 ? "it" : "them") + " first, or use cascade=true",
+                        "cascade=true");
             }
             requireNoneProtected(connection, tenantId);
             update(connection, "UPDATE catalog.tenant SET deleting = true WHERE id = ?", tenantId);

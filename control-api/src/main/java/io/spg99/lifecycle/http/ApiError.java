@@ -164,6 +164,12 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.GATEWAY_TIMEOUT, "Timeout", message, Map.of());
     }
 
+    /** See {@link Refused#mentioning}. */
+    ApiError mentioning(String... names) {
+        String message = String.valueOf(getMessage());
+        return new ApiError(status, error, message, Refused.withMentions(details, message, names));
+    }
+
     ApiError withMessage(String message) {
         return new ApiError(status, error, message, details);
     }

@@ -160,7 +160,8 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
                     if (answers.missing() > 0) {
                         return Responses.outcomeUnknown("the client may be on a Gateway that did not answer");
                     }
-                    throw Refused.missing("client", "this client is not connected: GET …/clients lists the clients");
+                    throw Refused.missing("client", "this client is not connected: GET …/clients lists the clients")
+                            .mentioning("GET …/clients");
                 });
     }
 }

@@ -104,8 +104,10 @@ final class CredentialRoutes {
         return hasTenantsPassword(database).thenCompose(shared -> {
             if (shared) {
                 String reason = database.from().isEmpty() ? "is not a branch" : "was created by SQL";
-                throw ApiError.conflict("\"" + database.name() + "\" " + reason + ", so it has the tenant's password:"
-                        + " rotate that with POST /v2/tenants/" + database.tenant() + "/credentials/rotate");
+                String route = "POST /v2/tenants/" + database.tenant() + "/credentials/rotate";
+                throw ApiError.conflict("\"" + database.name() + "\" " + reason
+                                + ", so it has the tenant's password: rotate that with " + route)
+                        .mentioning(route);
             }
             return catalog.branchPasswords()
                     .rotate(database)

@@ -146,7 +146,8 @@ final class DiffRoutes {
         }
         if (request.query().isEmpty()) {
             throw ApiError.parameter(
-                    AGAINST, "or query parameter \"at\" is needed, because this database has no parent");
+                            AGAINST, "or query parameter \"at\" is needed, because this database has no parent")
+                    .mentioning("at");
         }
         return CompletableFuture.completedStage(found.row());
     }

@@ -86,7 +86,8 @@ public record EarlyApi(
 
         private static ApiError notYet() {
             return ApiError.unavailable("the platform is starting and so far accepts only nodes that join:"
-                    + " GET /v2/health says what it is waiting for");
+                            + " GET /v2/health says what it is waiting for")
+                    .mentioning("GET /v2/health");
         }
     }
 }

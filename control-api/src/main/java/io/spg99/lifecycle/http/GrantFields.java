@@ -59,9 +59,10 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
         }
         if (scope == Scope.ACCOUNT && !body.has("scope")) {
             throw ApiError.badField(
-                    "scope",
-                    "a grant needs a scope: name its tenant in field \"tenant\", or set field \"scope\" to account for"
-                            + " all tenants");
+                            "scope",
+                            "a grant needs a scope: name its tenant in field \"tenant\", or set field \"scope\" to account for"
+                                    + " all tenants")
+                    .mentioning("tenant");
         }
         return keys.tenant(scope, body)
                 .thenCompose(tenant -> parent(tenant, database)
@@ -137,7 +138,7 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
         if (scope == Scope.TENANT && given.contains(Permission.CAN_CREATE_TENANT)) {
             throw ApiError.badField(
                     "permissions",
-                    "a grant for one tenant cannot have can_create_tenant: leave it out, or use scope account");
+                    "a grant for one tenant cannot have can_create_tenant: leave it out, or name no tenant and choose the scope account");
         }
         if (scope != Scope.BRANCHES) {
             return given;

@@ -106,7 +106,8 @@ final class GroupRoutes {
 
     private CompletionStage<GroupView> find(ApiRequest request) {
         Supplier<ApiError> missing =
-                () -> ApiError.notFound("there is no such Safekeeper group: GET " + GROUPS + " lists them");
+                () -> ApiError.notFound("there is no such Safekeeper group: GET " + GROUPS + " lists them")
+                        .mentioning("GET " + GROUPS);
         return groups.find(SafekeeperGroup.parse(request.path("group")).orElseThrow(missing))
                 .thenApply(found -> found.orElseThrow(missing));
     }

@@ -145,7 +145,7 @@ final class JsonBody {
 
     /** An array of such words; empty if the field is absent. */
     <T> List<T> words(String field, Function<String, Optional<T>> parser, List<String> known) {
-        String rule = "must be an array with values from " + String.join(", ", known);
+        String rule = "must be a list with values from " + String.join(", ", known);
         return node(field, JsonNode::isArray, rule).stream()
                 .flatMap(JsonNode::valueStream)
                 .map(JsonNode::asText)

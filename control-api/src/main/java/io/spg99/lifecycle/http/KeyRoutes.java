@@ -90,7 +90,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         if (scope == Scope.TENANT && permissions.contains(Permission.CAN_CREATE_TENANT)) {
             throw ApiError.badField(
                     "permissions",
-                    "a key for one tenant cannot have can_create_tenant: leave it out, or use scope account");
+                    "a key for one tenant cannot have can_create_tenant: leave it out, or name no tenant and choose the scope account");
         }
         return tenant(scope, body)
                 .thenCompose(tenant -> requireFormat(limits)
@@ -108,7 +108,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
             sql = Optional.of(SqlAccess.OWNER);
         }
         if (sql.isEmpty() && lasting.equals(Optional.of(false))) {
-            throw ApiError.field(LASTING, "can be false only for a limited key: add field \"sql\"");
+            throw ApiError.field(LASTING, "can be false only for a limited key: add field \"sql\"")
+                    .mentioning("sql");
         }
         return sql.map(access -> new ApiKey.Limits(access, lasting.orElse(false)));
     }
@@ -159,8 +160,10 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                 .find(tenant.id(), database)
                 .thenApply(row -> row.map(DatabaseRow::spec)
                         .orElseThrow(() -> ApiError.badField(
-                                "database",
-                                "the tenant has no database \"" + database + "\": GET …/dbs lists its databases")));
+                                        "database",
+                                        "the tenant has no database \"" + database
+                                                + "\": GET …/dbs lists its databases")
+                                .mentioning("GET …/dbs")));
     }
 
     /** Creates an admin key for an operator who has none. The secret is sent only after the event is stored. */
@@ -205,7 +208,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                         "tenant", "scope " + scope.word() + " needs field \"tenant\" with the tenant's name or id"));
         return services.catalog().tenants().find(wanted).thenApply(found -> {
             if (found.isEmpty()) {
-                throw ApiError.field("tenant", "does not name an existing tenant: GET /v2/tenants lists them");
+                throw ApiError.field("tenant", "does not name an existing tenant: GET /v2/tenants lists them")
+                        .mentioning("GET /v2/tenants");
             }
             return found;
         });

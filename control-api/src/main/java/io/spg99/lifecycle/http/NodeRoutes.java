@@ -126,7 +126,8 @@ final class NodeRoutes {
                         .thenApply(id -> DrainRecords.answer(
                                 change == Change.REMOVE ? StatusCodes.OK : StatusCodes.ACCEPTED, changed, id));
             case ClusterNodes.NoSuchNode none ->
-                throw ApiError.notFound("there is no node with this name: GET /v2/nodes lists the nodes");
+                throw ApiError.notFound("there is no node with this name: GET /v2/nodes lists the nodes")
+                        .mentioning("GET /v2/nodes");
             case ClusterNodes.Refused refused -> throw ApiError.conflict(refused.reason());
             case ClusterNodes.Failed failed -> throw ApiError.unavailable(failed.reason());
         });

@@ -39,7 +39,8 @@ record QueryRoutes(Catalog catalog, Databases databases) {
         Optional<Instant> since = request.time("since");
         Optional<Instant> until = request.time("until");
         if (since.isPresent() && !since.get().isBefore(until.orElseGet(ClusterClock::now))) {
-            throw ApiError.parameter("since", until.isPresent() ? "must be before \"until\"" : "must be in the past");
+            throw ApiError.parameter("since", until.isPresent() ? "must be before \"until\"" : "must be in the past")
+                    .mentioning("until");
         }
         boolean ofPlatform = request.flag("platform");
         StatementRows statements = catalog.statements();

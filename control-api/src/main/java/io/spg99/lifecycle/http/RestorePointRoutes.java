@@ -129,8 +129,9 @@ record RestorePointRoutes(ApiServices services) {
             ApiRequest request, String name, Function<String, PointRequest> about) {
         return askExisting(request, about.apply(name), Format.V5).thenApply(points -> {
             if (points.isEmpty()) {
-                throw ApiError.notFound(
-                        "the database has no restore point \"" + name + "\": GET …/restore-points lists its points");
+                throw ApiError.notFound("the database has no restore point \"" + name
+                                + "\": GET …/restore-points lists its points")
+                        .mentioning("GET …/restore-points");
             }
             return Responses.ok(points.getFirst());
         });

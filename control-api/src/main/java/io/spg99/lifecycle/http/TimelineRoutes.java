@@ -23,6 +23,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 /** Lists, adopts and deletes the timelines in the bucket that no database uses. */
 final class TimelineRoutes {
 
+    private static final String LISTING = "GET /v2/timelines/unknown";
+
     private static final List<String> ADOPT = DatabaseSetting.fieldsAnd("tenant", "name");
 
     private final Catalog catalog;
@@ -54,11 +56,12 @@ final class TimelineRoutes {
 
     static ApiError error(UnknownTimelines.Refused refused) {
         String message = String.valueOf(refused.getMessage());
-        return switch (refused.kind()) {
+        ApiError error = switch (refused.kind()) {
             case NOT_FOUND -> ApiError.notFound(message);
             case CONFLICT -> ApiError.conflict(message);
             case UNAVAILABLE -> ApiError.unavailable(message);
         };
+        return error.mentioning(LISTING);
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -112,7 +115,9 @@ final class TimelineRoutes {
             return new TimelineId(request.path("timeline"));
         } catch (IllegalArgumentException e) {
             throw ApiError.badField(
-                    "timeline", "a timeline's id has 32 hexadecimal digits: GET /v2/timelines/unknown lists the ids");
+                            "timeline",
+                            "a timeline's id has 32 hexadecimal digits: GET /v2/timelines/unknown lists the ids")
+                    .mentioning(LISTING);
         }
     }
 

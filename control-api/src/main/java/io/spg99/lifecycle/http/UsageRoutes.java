@@ -49,7 +49,8 @@ record UsageRoutes(Catalog catalog) {
                 ? to
                 : to.truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);
         if (!from.isBefore(end) || Duration.between(from, end).compareTo(LONGEST) > 0) {
-            throw ApiError.parameter("from", "must be before \"to\", by " + LONGEST.toDays() + " days at most");
+            throw ApiError.parameter("from", "must be before \"to\", by " + LONGEST.toDays() + " days at most")
+                    .mentioning("to");
         }
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
         return tenantId(request)
@@ -75,7 +76,8 @@ record UsageRoutes(Catalog catalog) {
     }
 
     private static ApiError noTenant() {
-        return ApiError.parameter("tenant", "does not name an existing tenant: GET /v2/tenants lists them");
+        return ApiError.parameter("tenant", "does not name an existing tenant: GET /v2/tenants lists them")
+                .mentioning("GET /v2/tenants");
     }
 
     /** Returns the account's plan, unless the key is limited to one tenant. */

@@ -43,7 +43,7 @@ public final class BranchKeyRules {
                 .map(setting -> setting.is(Trait.FOR_BRANCH_KEYS))
                 .orElse(FIELDS.contains(field));
         if (key.isBranchKey() && !allowed) {
-            throw refusal(key, "use field \"" + field + "\"");
+            throw refusal(key, "use field \"" + field + "\"").mentioning(field);
         }
     }
 

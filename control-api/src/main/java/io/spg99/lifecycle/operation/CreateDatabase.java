@@ -158,8 +158,8 @@ final class CreateDatabase {
                 .add(spec, planned.addresses(), contents.importSource())
                 .thenCompose(added -> orIfLate(
                         tellActor(spec, start),
-                        new DatabaseReply.Unavailable("the database is still being created: GET /v2/tenants/"
-                                + spec.tenant() + "/dbs/" + spec.name() + " shows the state stopped when it is done")))
+                        new DatabaseReply.Unavailable(
+                                "the database is still being created: its state is stopped when that is done")))
                 .thenCompose(services::applied)
                 .thenApply(applied -> new Created(spec, applied, true));
     }

@@ -127,9 +127,14 @@ final class DeleteDatabase {
 
     /** An actor that does not know its database has ended the deletion, or has not begun the creation. */
     private CompletionStage<Applied> applied(DatabaseRow row, DatabaseReply reply) {
-        return reply instanceof DatabaseReply.NotFound
-                ? completedStage(Applied.of(DatabaseView.of(row.spec(), Lifecycle.DELETING.word(), row.createdAt())))
-                : services.applied(reply);
+        return switch (reply) {
+            case DatabaseReply.NotFound _ ->
+                completedStage(Applied.of(DatabaseView.of(row.spec(), Lifecycle.DELETING.word(), row.createdAt())));
+            case DatabaseReply.Conflict conflict ->
+                CompletableFuture.failedStage(
+                        Refused.conflict(conflict.message()).mentioning("force=true"));
+            default -> services.applied(reply);
+        };
     }
 
     /** The statement returns when the name is free at every Gateway. */
@@ -207,9 +212,10 @@ final class DeleteDatabase {
                         .thenApply(name -> {
                             if (request.cascade() && name.isPresent()) {
                                 throw Refused.conflict(
-                                        "the slot of a subscription in \"" + name.get() + "\" would stay at its"
-                                                + " source and fill that disk: run DROP SUBSCRIPTION there, or delete that database"
-                                                + " with force=true first");
+                                                "the slot of a subscription in \"" + name.get() + "\" would stay at its"
+                                                        + " source and fill that disk: run DROP SUBSCRIPTION there, or delete that database"
+                                                        + " with force=true first")
+                                        .mentioning("force=true");
                             }
                             return tenant;
                         }));

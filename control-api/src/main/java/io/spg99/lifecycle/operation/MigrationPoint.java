@@ -85,10 +85,15 @@ public record MigrationPoint(Sources sources, DatabaseRow database) {
 
     private Refused refusal() {
         return Refused.unavailable(
-                ("a run of 'spg99 each' on \"%2$s\" has not ended, or has an unknown outcome, so a copy"
-                                + " could have half of its change: try again when it has succeeded, or end this state with"
-                                + " 'spg99 point delete %1$s/%2$s %3$s'. For a branch, field \"%4$s\" can also choose now, or"
-                                + " %3$s for the state before the run")
-                        .formatted(database.spec().tenant(), database.spec().name(), NAME, From.AT));
+                        ("a run of 'spg99 each' on \"%2$s\" has not ended, or has an unknown outcome, so a copy"
+                                        + " could have half of its change: try again when it has succeeded, or end this state with"
+                                        + " 'spg99 point delete %1$s/%2$s %3$s'. For a branch, field \"%4$s\" can also choose now, or"
+                                        + " %3$s for the state before the run")
+                                .formatted(
+                                        database.spec().tenant(),
+                                        database.spec().name(),
+                                        NAME,
+                                        From.AT))
+                .mentioning(From.AT);
     }
 }

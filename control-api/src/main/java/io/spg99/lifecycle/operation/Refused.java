@@ -7,10 +7,13 @@ import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.storage.MessageTooLargeException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,7 +79,8 @@ public final class Refused extends RuntimeException {
             case Refused refused -> refused;
             case CatalogLimit limit -> of(Kind.LIMIT, String.valueOf(limit.getMessage()));
             case NewRoles.UnknownOwner unknown -> of(Kind.UNKNOWN_ROLE, String.valueOf(unknown.getMessage()));
-            case CatalogConflict conflict -> conflict(String.valueOf(conflict.getMessage()));
+            case CatalogConflict conflict ->
+                conflict(String.valueOf(conflict.getMessage())).mentioning(conflict.mentions());
             case MasterKey.Unreadable unreadable ->
                 conflict("this was stored under a master key that the platform no longer has: for a password,"
                         + " run 'spg99 tenant rotate', or 'spg99 db rotate' for a branch");
@@ -169,6 +173,21 @@ public final class Refused extends RuntimeException {
 
     static Refused unavailable(String message) {
         return of(Kind.UNAVAILABLE, message);
+    }
+
+    /** Lists those of these routes, parameters and fields that the message names, so that a client can use its own words. */
+    public Refused mentioning(String... names) {
+        return new Refused(
+                kind, String.valueOf(getMessage()), withMentions(details, String.valueOf(getMessage()), names), words);
+    }
+
+    public static Map<String, ?> withMentions(Map<String, ?> details, String message, String... names) {
+        List<String> named = Stream.of(names).filter(message::contains).toList();
+        Map<String, Object> all = new HashMap<>(details);
+        if (!named.isEmpty()) {
+            all.put("mentions", named);
+        }
+        return all;
     }
 
     public Kind kind() {

@@ -205,9 +205,10 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
                 && limited.isPresent()
                 && setting.type().isLower(before, after)) {
             throw Refused.forbidden(
-                    "this API key can only lower field \"%s\", which is %s: ask the operator to raise it"
-                            .formatted(setting.field(), before),
-                    Map.of("scope", limited.get().scope().word()));
+                            "this API key can only lower field \"%s\", which is %s: ask the operator to raise it"
+                                    .formatted(setting.field(), before),
+                            Map.of("scope", limited.get().scope().word()))
+                    .mentioning(setting.field());
         }
     }
 

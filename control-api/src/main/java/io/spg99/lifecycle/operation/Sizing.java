@@ -40,8 +40,10 @@ public record Sizing(Profile size, Profile target, Tunables tunables) {
         Profile highest = max.orElse(Profile.L5);
         if (lowest.compareTo(highest) > 0) {
             throw Refused.badField(
-                    request.containsKey(MIN_PROFILE) ? "min_profile" : "max_profile",
-                    "min_profile %s is larger than max_profile %s: change one of them".formatted(lowest, highest));
+                            request.containsKey(MIN_PROFILE) ? "min_profile" : "max_profile",
+                            "min_profile %s is larger than max_profile %s: change one of them"
+                                    .formatted(lowest, highest))
+                    .mentioning("min_profile", "max_profile");
         }
         Profile defaultSize = autoscale ? lowest : Profile.L1;
         Optional<Profile> asked = Optional.ofNullable(request.get(SIZE))
@@ -87,15 +89,17 @@ public record Sizing(Profile size, Profile target, Tunables tunables) {
         }
         if (target.compareTo(highest) > 0 && !namesMax) {
             throw Refused.badField(
-                    "max_profile",
-                    "autoscaling would shrink the database from %s to its max_profile %s: set max_profile or size too"
-                            .formatted(target, highest));
+                            "max_profile",
+                            "autoscaling would shrink the database from %s to its max_profile %s: set max_profile or size too"
+                                    .formatted(target, highest))
+                    .mentioning("max_profile", "size");
         }
         return larger(lowest, smaller(target, highest));
     }
 
     private static Refused outside(Profile wanted, String where, String advice) {
-        return Refused.badField("size", "size %s is %s: %s, or turn autoscaling off".formatted(wanted, where, advice));
+        return Refused.badField("size", "size %s is %s: %s, or turn autoscaling off".formatted(wanted, where, advice))
+                .mentioning("min_profile", "max_profile");
     }
 
     /** Returns empty if the limit follows the size, as it does again after a request has reset it. */

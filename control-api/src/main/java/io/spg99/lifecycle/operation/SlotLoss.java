@@ -21,12 +21,13 @@ final class SlotLoss {
                             .toList();
                     if (!dropsSlots && !slots.isEmpty()) {
                         throw new Refused(
-                                Refused.Kind.CONFLICT,
-                                ("this would drop the database's replication slots (%s) with their unread changes: drop them"
-                                                + " when their consumers are done, or accept the loss with field \"%s\"")
-                                        .formatted(String.join(", ", slots), Change.DROP_SLOTS),
-                                Map.of("slots", slots),
-                                Refused.Words.NONE);
+                                        Refused.Kind.CONFLICT,
+                                        ("this would drop the database's replication slots (%s) with their unread changes: drop them"
+                                                        + " when their consumers are done, or accept the loss with field \"%s\"")
+                                                .formatted(String.join(", ", slots), Change.DROP_SLOTS),
+                                        Map.of("slots", slots),
+                                        Refused.Words.NONE)
+                                .mentioning(Change.DROP_SLOTS);
                     }
                 });
     }

@@ -40,7 +40,8 @@ public record Sources(Catalog catalog, Histories histories) {
         return catalog.databases()
                 .find(tenant.id(), name)
                 .thenApply(row -> row.orElseThrow(() -> Refused.notFound("the database \"" + name
-                        + "\" that \"from\" names does not exist in this tenant: GET …/dbs lists its databases")));
+                                + "\" does not exist in this tenant: GET …/dbs lists its databases")
+                        .mentioning("GET …/dbs")));
     }
 
     /** Returns the parent of a branch. A later database with the parent's name is not the parent. */
@@ -152,7 +153,8 @@ public record Sources(Catalog catalog, Histories histories) {
             case HistoryReply.NotFound none ->
                 database.view().isEmpty() && !database.deleting()
                         ? Refused.unavailable("\"" + name + "\" is still being created: try again in a moment")
-                        : Refused.notFound("the database \"" + name + "\" was deleted: GET …/dbs lists the others");
+                        : Refused.notFound("the database \"" + name + "\" was deleted: GET …/dbs lists the others")
+                                .mentioning("GET …/dbs");
             default ->
                 new IllegalStateException("unexpected reply about a history: reply="
                         + reply.getClass().getSimpleName());

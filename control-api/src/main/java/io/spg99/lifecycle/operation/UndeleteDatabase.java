@@ -29,7 +29,8 @@ record UndeleteDatabase(OperationServices services) {
                 .thenApply(existing -> {
                     if (existing.isEmpty()) {
                         throw Refused.notFound(
-                                "no deleted database of this name is kept; GET /v2/dbs?deleted=true lists those that are");
+                                        "no deleted database of this name is kept; GET /v2/dbs?deleted=true lists those that are")
+                                .mentioning("GET /v2/dbs?deleted=true");
                     }
                     throw Refused.conflict(
                             SessionRules.isBeingDeleted(existing.get().row())

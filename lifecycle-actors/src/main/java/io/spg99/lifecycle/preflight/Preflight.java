@@ -71,7 +71,7 @@ public final class Preflight {
                         is(BRANCH, RESET) && has(Fact.Plain.EARLIER_MOMENT),
                         Kind.FORBIDDEN,
                         "\"" + script.source() + "\" requires a script, so the branch of a branch key can only"
-                                + " copy its present state: leave out field \"from.at\"");
+                                + " copy its present state: name no moment");
             // A branch of a partly filled database would look complete, and a restore would change what was counted.
             case Fact.UnfinishedImport unfinished ->
                 conflict(

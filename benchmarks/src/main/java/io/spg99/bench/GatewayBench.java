@@ -145,7 +145,7 @@ final class GatewayBench extends Benchmark {
 
     /** @param more options of {@link GatewayProcess} */
     static Process startGateway(LocalPostgres server, Path pki, String... more) throws IOException {
-        return JavaProcess.start(gatewayCommand(server, pki, more));
+        return JavaProcess.start(List.of("-Xmx1g"), gatewayCommand(server, pki, more));
     }
 
     static List<String> gatewayCommand(LocalPostgres server, Path pki, String... more) {

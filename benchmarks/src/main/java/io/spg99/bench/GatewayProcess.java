@@ -7,6 +7,7 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
@@ -94,7 +95,8 @@ final class GatewayProcess implements Runnable {
                 "tls.client-key", client.key().toString(),
                 "tls.backend-ca", client.ca().toString());
         return GatewaySettings.from(
-                ConfigFactory.parseMap(own).withFallback(ConfigFactory.load().getConfig("spg99.gateway")));
+                ConfigFactory.parseMap(own).withFallback(ConfigFactory.load().getConfig("spg99.gateway")),
+                Optional.empty());
     }
 
     private TenantDirectory directory() {
@@ -104,7 +106,19 @@ final class GatewayProcess implements Runnable {
         TenantDirectory.Tenant tenant = new TenantDirectory.Tenant(
                 user,
                 verifier,
-                Map.of(GatewayBench.DATABASE, new TenantDirectory.Database(DATABASE_ID, PoolMode.TRANSACTION)));
+                Map.of(
+                        GatewayBench.DATABASE,
+                        new TenantDirectory.Database(
+                                DATABASE_ID,
+                                PoolMode.TRANSACTION,
+                                Optional.empty(),
+                                AddressRanges.NONE,
+                                false,
+                                false,
+                                PoolMode.SESSION,
+                                false,
+                                false)),
+                user);
         return name -> CompletableFuture.completedFuture(name.equals(user) ? Optional.of(tenant) : Optional.empty());
     }
 

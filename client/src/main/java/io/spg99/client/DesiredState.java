@@ -55,10 +55,6 @@ record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> grants) {
     /** A mapping or a name in the file, and where it is. */
     record Entry(String name, Node content, int line) {}
 
-    DesiredState(List<Tenant> tenants) {
-        this(tenants, Optional.empty());
-    }
-
     boolean resetsAny() {
         return tenants.stream()
                 .flatMap(tenant -> tenant.databases().stream())

@@ -54,7 +54,7 @@ final class EachQuery {
     private void run() {
         EachStage stage = new EachStage(call, progress, "Querying", databases.size(), Integer.MAX_VALUE);
         try (stage) {
-            stage.run(databases, EachCommand.parallel(call), this::queryInTurn);
+            stage.run(databases, EachCommand.parallel(call), others -> true, this::queryInTurn);
         }
         rows.flush();
         List<EachResult> results = stage.results().stream()

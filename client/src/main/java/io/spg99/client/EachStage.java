@@ -95,12 +95,11 @@ final class EachStage implements AutoCloseable {
                 : counts + ", " + Progress.time(elapsed);
     }
 
-    /** Returns when all work that it has begun has ended. A {@link Failure} of the work is its database's result. */
-    void run(List<Selected> databases, int parallel, Function<Selected, EachResult> work) {
-        run(databases, parallel, others -> true, work);
-    }
-
-    /** @param mayStartBeside gets the databases that are running, and decides whether another one may begin */
+    /**
+     * Returns when all work that it has begun has ended. A {@link Failure} of the work is its database's result.
+     *
+     * @param mayStartBeside gets the databases that are running, and decides whether another one may begin
+     */
     void run(
             List<Selected> databases,
             int parallel,

@@ -286,9 +286,12 @@ class ApplyTest {
             })
     void aFileIsReadAsPeopleTypeIt(String file) {
         assertEquals(
-                new DesiredState(List.of(new DesiredState.Tenant(
-                        "a",
-                        List.of(new DesiredState.Database("b", Optional.empty(), Map.of("size", Json.of("L2"))))))),
+                new DesiredState(
+                        List.of(new DesiredState.Tenant(
+                                "a",
+                                List.of(new DesiredState.Database(
+                                        "b", Optional.empty(), Map.of("size", Json.of("L2")))))),
+                        Optional.empty()),
                 DesiredState.parse(file.getBytes(StandardCharsets.UTF_8)));
     }
 

@@ -104,7 +104,7 @@ class BackupCopyIT {
         Ledger ledger;
         Map<String, Instant> claimed;
         List<String> roles = List.of("control, compute, gateway, safekeeper", "safekeeper", "safekeeper, pageserver");
-        try (LoopbackCluster cluster = LoopbackCluster.startOnDirectory(directory, roles)) {
+        try (LoopbackCluster cluster = LoopbackCluster.startOnDirectory(directory, roles, "")) {
             data = cluster.data(1);
             makeDatabases(cluster);
             ledger = new Ledger(url(cluster, "app"), user, password).thinking(Duration.ofMillis(50));
@@ -220,7 +220,7 @@ class BackupCopyIT {
         create(cluster.api(), "/v2/tenants", "{\"name\":\"later\"}");
         ObjectStore bucket = LocalObjectStore.forReading(cluster.data(1).resolve("objects"));
         TimelineId platform = new TimelineId(bucket.listDirectories("system/").getFirst());
-        TimelineBase catalog = new SystemTimeline(bucket, platform).base(0).timeline();
+        TimelineBase catalog = new SystemTimeline(bucket, platform, 0).base(0).timeline();
         CommitReader commits = new CommitReader(bucket);
         Awaitility.await("the catalog is archived").atMost(Limits.HANG).until(() -> {
             mark(ledger);

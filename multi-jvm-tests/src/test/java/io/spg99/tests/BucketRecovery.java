@@ -56,8 +56,14 @@ public record BucketRecovery(Path data, Map<String, String> environment, List<St
     }
 
     void restoreBucketKeys(Path file) throws IOException, InterruptedException {
-        succeed(JavaProcess.start(List.of(
-                "bucket-key", "restore", file.toString(), "--keys=" + keys(), "--passphrase-file=" + passphrase())));
+        succeed(JavaProcess.start(
+                List.of("-Xmx1g"),
+                List.of(
+                        "bucket-key",
+                        "restore",
+                        file.toString(),
+                        "--keys=" + keys(),
+                        "--passphrase-file=" + passphrase())));
     }
 
     /** Runs the commands that read a platform with an output that is full. The keys must have been saved. */

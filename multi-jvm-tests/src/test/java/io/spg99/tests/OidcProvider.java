@@ -11,11 +11,9 @@ import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.net.CookieManager;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -52,10 +50,6 @@ public final class OidcProvider implements AutoCloseable {
 
     public String issuer() {
         return "http://127.0.0.1:" + port;
-    }
-
-    public Path secretFile() {
-        return secretFile;
     }
 
     /** Returns the options of {@code dev} that make this its provider for people. */
@@ -100,19 +94,6 @@ public final class OidcProvider implements AutoCloseable {
         browser.click("button", "Continue");
     }
 
-    /** Signs in at {@code authorizationUrl} without a browser, and returns the Console's address with the code and the state. */
-    public URI signIn(String authorizationUrl, String name) throws IOException, InterruptedException {
-        try (HttpClient http = client()) {
-            URI page = redirect(http, HttpRequest.newBuilder(URI.create(authorizationUrl)));
-            URI resumed = redirect(
-                    http,
-                    HttpRequest.newBuilder(page)
-                            .POST(HttpRequest.BodyPublishers.ofString(
-                                    "login=" + URLEncoder.encode(name, StandardCharsets.UTF_8))));
-            return redirect(http, HttpRequest.newBuilder(resumed));
-        }
-    }
-
     /** Returns a token as a CI system gives it to a job. The claims may replace {@code iss}, {@code iat} and {@code exp}. */
     public String jobToken(Map<String, ?> claims) throws IOException, InterruptedException {
         try (HttpClient http = client()) {
@@ -132,15 +113,6 @@ public final class OidcProvider implements AutoCloseable {
                 .version(HttpClient.Version.HTTP_1_1)
                 .cookieHandler(new CookieManager())
                 .build();
-    }
-
-    private static URI redirect(HttpClient http, HttpRequest.Builder request) throws IOException, InterruptedException {
-        HttpResponse<String> response =
-                http.send(request.timeout(Limits.HANG).build(), HttpResponse.BodyHandlers.ofString());
-        return response.uri()
-                .resolve(response.headers()
-                        .firstValue("Location")
-                        .orElseThrow(() -> new AssertionError("the provider does not redirect: " + response.body())));
     }
 
     @Override

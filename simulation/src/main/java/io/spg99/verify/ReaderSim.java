@@ -5,7 +5,9 @@ import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.replication.ReplicationTarget;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
+import java.util.Optional;
 
 /** Somebody who follows the timeline without being a Safekeeper, such as a stock standby (rule W4). */
 final class ReaderSim {
@@ -41,7 +43,9 @@ final class ReaderSim {
                 "reader",
                 SafekeeperSim.COMPUTE,
                 Duration.ofSeconds(1),
-                PATIENCE);
+                PATIENCE,
+                Optional.empty(),
+                SafekeeperGroup.FIRST);
         try (ReplicationConnection connection =
                 world.network().connector(instance).open(target)) {
             ReplicationConnection.Identity identity = connection.identify();

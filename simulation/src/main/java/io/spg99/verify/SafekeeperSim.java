@@ -154,10 +154,6 @@ final class SafekeeperSim {
         return List.copyOf(stores.values());
     }
 
-    boolean waits() {
-        return waits;
-    }
-
     /** Both others know of it: it can be found. */
     void takeSeat() {
         waits = false;
@@ -231,7 +227,7 @@ final class SafekeeperSim {
                                 id,
                                 this::stores,
                                 IDENTITY,
-                                () -> new WalSource(seat(), machine(), PORT),
+                                () -> new WalSource(seat(), machine(), PORT, null),
                                 new Disks(),
                                 served,
                                 network().connector(next),

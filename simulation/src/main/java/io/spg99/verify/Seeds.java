@@ -136,15 +136,10 @@ final class Seeds {
     }
 
     /**
-     * Runs one seed.
+     * On a thread of the kind that the fibers are: to hand over a turn costs little between them.
      *
      * @throws Violation if a rule is broken
      */
-    Coverage run(long seed) {
-        return run(seed, Trace.off());
-    }
-
-    /** On a thread of the kind that the fibers are: to hand over a turn costs little between them. */
     Coverage run(long seed, Trace trace) {
         return onVirtualThread(
                 () -> trace.isOn() ? logInto(trace, () -> simulation.run(seed, trace)) : simulation.run(seed, trace));

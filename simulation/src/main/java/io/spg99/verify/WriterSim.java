@@ -106,7 +106,7 @@ final class WriterSim implements SimConnection.Server {
     }
 
     WriterAddress address() {
-        return new WriterAddress(instance.toString(), generation());
+        return new WriterAddress(instance.toString(), generation(), null, false);
     }
 
     boolean isAlive() {

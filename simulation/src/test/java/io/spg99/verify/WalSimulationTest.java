@@ -44,7 +44,7 @@ class WalSimulationTest {
     @ValueSource(longs = {1}) // To paste the seed into that failed.
     void givenOneSeed_whenEverythingGoesWrong_thenTheWalRulesHold(long seed) {
         try {
-            Seeds.WAL.run(seed);
+            Seeds.WAL.run(seed, Trace.off());
         } catch (Violation violation) {
             fail(Seeds.WAL.explain(seed), violation);
         }
@@ -56,10 +56,10 @@ class WalSimulationTest {
 
         long seed = faulty.run(1, 200, done -> {}).failed().orElseThrow();
 
-        String violation = String.valueOf(
-                assertThrows(Violation.class, () -> faulty.run(seed)).getMessage());
+        String violation = String.valueOf(assertThrows(Violation.class, () -> faulty.run(seed, Trace.off()))
+                .getMessage());
         assertTrue(violation.contains("W5") && violation.contains("acknowledges a commit"), violation);
-        assertDoesNotThrow(() -> Seeds.WAL.run(seed));
+        assertDoesNotThrow(() -> Seeds.WAL.run(seed, Trace.off()));
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -166,7 +167,7 @@ public final class TestServers {
         all.put("listen_addresses", "127.0.0.1");
         all.put("unix_socket_directories", "");
         for (int attempt = 1; ; attempt++) {
-            all.put("port", Integer.toString(FreePort.on(InetAddress.getLoopbackAddress())));
+            all.put("port", Integer.toString(FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT)));
             RunningPostgres server = launch(pgdata, Map.of(), all);
             try {
                 server.awaitReady(standby);

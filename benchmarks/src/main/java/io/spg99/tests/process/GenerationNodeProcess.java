@@ -18,15 +18,10 @@ public final class GenerationNodeProcess implements AutoCloseable {
     /**
      * Starts a node for the platform in {@code data}, and waits until it has joined.
      *
-     * @param own     the node's directory, which PostgreSQL's user can reach
+     * @param own the node's directory, which PostgreSQL's user can reach
      * @param wrapper program, with its arguments, that becomes the node
+     * @param options further options of {@code spg99 node}
      */
-    public static GenerationNodeProcess start(Path data, int clusterPort, Path own, List<String> wrapper)
-            throws IOException {
-        return start(data, clusterPort, own, wrapper, List.of());
-    }
-
-    /** @param options further options of {@code spg99 node} */
     public static GenerationNodeProcess start(
             Path data, int clusterPort, Path own, List<String> wrapper, List<String> options) throws IOException {
         List<String> command = new ArrayList<>(List.of(

@@ -14,10 +14,6 @@ public final class JavaProcess {
 
     private JavaProcess() {}
 
-    public static Process start(List<String> arguments) throws IOException {
-        return start(List.of("-Xmx1g"), arguments);
-    }
-
     /** @param options of this JVM, beside those that it takes over; the last one counts */
     public static Process start(List<String> options, List<String> arguments) throws IOException {
         return start(List.of(), Map.of(), options, arguments);

@@ -49,15 +49,11 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Starts nodes whose object storage is the directory {@code objects} of the first one.
+     * Starts nodes whose object storage is the directory {@code objects} of the first one, with lines of HOCON for
+     * every node. Nodes after the third must not be Safekeepers.
      *
      * @param roles of each node, separated by commas
      */
-    public static LoopbackCluster startOnDirectory(Path root, List<String> roles) throws IOException {
-        return startOnDirectory(root, roles, "");
-    }
-
-    /** The same with lines of HOCON for every node. Nodes after the third must not be Safekeepers. */
     public static LoopbackCluster startOnDirectory(Path root, List<String> roles, String settings) throws IOException {
         return start(
                 new LoopbackCluster(root, true),

@@ -1,5 +1,6 @@
 package io.spg99.tests.process;
 
+import io.spg99.storage.object.RequestObserver;
 import io.spg99.storage.object.S3ObjectStore;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
@@ -110,12 +111,16 @@ public final class S3Server implements AutoCloseable {
     }
 
     S3ObjectStore open(String prefix) {
-        return new S3ObjectStore(new S3Settings(
-                Optional.of(URI.create(endpoint)),
-                "us-east-1",
-                BUCKET,
-                prefix,
-                Optional.of(new S3Settings.Credentials(USER, password))));
+        return new S3ObjectStore(
+                new S3Settings(
+                        Optional.of(URI.create(endpoint)),
+                        "us-east-1",
+                        BUCKET,
+                        prefix,
+                        Optional.of(new S3Settings.Credentials(USER, password, Optional.empty())),
+                        Optional.empty(),
+                        Optional.empty()),
+                RequestObserver.NONE);
     }
 
     @Override

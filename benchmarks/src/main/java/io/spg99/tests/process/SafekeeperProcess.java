@@ -32,10 +32,6 @@ public final class SafekeeperProcess implements AutoCloseable {
     }
 
     /** Starts the Safekeeper {@code id} of the platform in {@code data}, without waiting for it to join. */
-    public static SafekeeperProcess start(Path data, String id, int clusterPort) throws IOException {
-        return start(data, id, clusterPort, Special.NOTHING);
-    }
-
     public static SafekeeperProcess start(Path data, String id, int clusterPort, Special special) throws IOException {
         return start(data, id, id, clusterPort, special);
     }

@@ -11,10 +11,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.PGStream;
@@ -66,12 +63,10 @@ public final class ReadOnlyQuery implements AutoCloseable {
         this.rows = new QueryRows(answerOf(server), this::endSession);
     }
 
-    /** @throws TransferFailure with the server's message */
-    public static ReadOnlyQuery run(Endpoint database, String sql) {
-        return run(database, sql, Duration.ZERO);
-    }
-
-    /** @param limit after which the server cancels the query; zero keeps the database's own limit */
+    /**
+     * @param limit after which the server cancels the query; zero keeps the database's own limit
+     * @throws TransferFailure with the server's message
+     */
     public static ReadOnlyQuery run(Endpoint database, String sql, Duration limit) {
         Connection connection = database.with("application_name", "spg99 each")
                 .with("options", "-c " + READ_ONLY + "=on")
@@ -127,27 +122,6 @@ public final class ReadOnlyQuery implements AutoCloseable {
 
     public QueryRows rows() {
         return rows;
-    }
-
-    /** @deprecated use {@link #rows} */
-    @Deprecated
-    public List<Column> columns() {
-        return rows.columns();
-    }
-
-    /** @deprecated use {@link #rows}, because this keeps a row of any width in memory */
-    @Deprecated
-    public List<List<Optional<String>>> next() {
-        if (!rows.isAtWideRow()) {
-            return rows.nextBatch();
-        }
-        List<Optional<String>> row = new ArrayList<>();
-        rows.readWideRow((column, value) -> row.add(value.map(parts -> {
-            StringBuilder text = new StringBuilder();
-            parts.forEachRemaining(text::append);
-            return text.toString();
-        })));
-        return List.of(row);
     }
 
     /**

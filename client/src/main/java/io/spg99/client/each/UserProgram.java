@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -90,17 +89,6 @@ public final class UserProgram {
 
     private boolean isPsql() {
         return words.getFirst().endsWith("/psql");
-    }
-
-    /** Runs the program without input until it ends, or until {@code stop} holds. */
-    @Deprecated
-    public Exit run(Map<String, String> environment, Collection<String> secrets, Path log, BooleanSupplier stop) {
-        return run(
-                environment,
-                secrets,
-                log,
-                ProgramInput.none(),
-                () -> Optional.of("the command was interrupted").filter(any -> stop.getAsBoolean()));
     }
 
     /**

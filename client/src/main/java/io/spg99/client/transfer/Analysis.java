@@ -19,10 +19,6 @@ public final class Analysis {
 
     private Analysis() {}
 
-    public static RowCounts run(Target target, ImportOptions options, Progress progress) {
-        return run(target, options, Checksum.NONE, progress);
-    }
-
     static RowCounts run(Target target, ImportOptions options, Checksum method, Progress progress) {
         Queue<RowCounts.Part> parts = new ConcurrentLinkedQueue<>();
         Queue<Task> tasks = new ConcurrentLinkedQueue<>();

@@ -22,10 +22,6 @@ import java.util.stream.Stream;
 /** The {@code pg_dump}, {@code pg_restore} and {@code psql} of one PostgreSQL version on this machine. */
 public final class ClientPrograms {
 
-    /** @deprecated databases run on several versions; use {@link PostgresVersions} */
-    @Deprecated
-    public static final int PLATFORM_MAJOR = PostgresVersions.BUNDLED;
-
     private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d+)");
 
     /** Reads the standard output of a program. */
@@ -168,7 +164,7 @@ public final class ClientPrograms {
      */
     public void run(String program, Optional<Endpoint> server, List<String> arguments, Consumer<String> messages) {
         try (RunningProgram running = start(program, server, arguments, messages)) {
-            running.await();
+            running.await(() -> false);
         }
     }
 
@@ -189,7 +185,7 @@ public final class ClientPrograms {
         try (RunningProgram running = start(program, server, arguments, line -> {})) {
             T result = reader.read(running.output());
             if (running.output().read() < 0) {
-                running.await();
+                running.await(() -> false);
             }
             return result;
         } catch (IOException e) {

@@ -14,26 +14,13 @@ public final class Import {
      * @param compared whether the source knew its row counts, which were then equal
      * @param checksums whether its checksums were equal too
      */
-    public record Result(int tables, long rows, boolean compared, boolean checksums) {
-
-        public Result(int tables, long rows, boolean compared) {
-            this(tables, rows, compared, false);
-        }
-    }
+    public record Result(int tables, long rows, boolean compared, boolean checksums) {}
 
     private Import() {}
 
-    /** Changes nothing. Returns the most serious findings first. */
-    public static List<Finding> check(Source source) {
-        return check(source, Optional.empty(), PostgresVersions.BUNDLED);
-    }
-
-    /** The same, for a new database with this setting {@code locale}. */
-    public static List<Finding> check(Source source, String locale) {
-        return check(source, Optional.of(locale), PostgresVersions.BUNDLED);
-    }
-
-    /** The same, on this major version. Without a locale, the database gets that of the source. */
+    /**
+     * Changes nothing. Returns the most serious findings first. Without a locale, the database gets that of the source.
+     */
     public static List<Finding> check(Source source, Optional<String> locale, int major) {
         return sorted(
                 source.check(TargetFacts.assumed(locale.or(source::locale).orElse(SortOrder.CODE_POINTS), major)));

@@ -15,10 +15,6 @@ public record ImportOptions(
         boolean checksums,
         Set<Difference> accepted) {
 
-    public ImportOptions(int jobs, List<String> excludedSchemas, List<String> excludedExtensions) {
-        this(jobs, excludedSchemas, excludedExtensions, true, Set.of());
-    }
-
     public ImportOptions {
         excludedSchemas = List.copyOf(excludedSchemas);
         excludedExtensions = List.copyOf(excludedExtensions);

@@ -70,10 +70,6 @@ public final class Roles {
         }
     }
 
-    public static Roles of(Connection source) throws SQLException {
-        return of(source, new ImportOptions(1, List.of(), List.of()));
-    }
-
     public static Roles of(Connection source, ImportOptions options) throws SQLException {
         Ownership ownership = Ownership.of(source, options);
         Roles roles = new Roles(Role.all(source), Membership.all(source), ownership.separate());
@@ -85,12 +81,11 @@ public final class Roles {
         return roles;
     }
 
-    /** Returns roles without attributes, as a dump file names them. */
-    public static Roles named(Collection<String> names) {
-        return named(names, List.of());
-    }
-
-    /** @param withheld those from which the owner must not inherit */
+    /**
+     * Returns roles without attributes, as a dump file names them.
+     *
+     * @param withheld those from which the owner must not inherit
+     */
     public static Roles named(Collection<String> names, Collection<String> withheld) {
         Roles roles = new Roles(new TreeSet<>(names).stream().map(Role::named).toList(), List.of(), Set.of());
         withheld.stream().filter(name -> !isReserved(name)).forEach(roles.withheld::add);

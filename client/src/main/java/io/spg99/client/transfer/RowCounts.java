@@ -29,10 +29,6 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
         checksums = Map.copyOf(checksums);
     }
 
-    public RowCounts(Map<String, Long> tables) {
-        this(tables, Map.of(), Checksum.NONE);
-    }
-
     static RowCounts sumOf(Iterable<Part> parts, Checksum method) {
         Map<String, Long> counts = new TreeMap<>();
         Map<String, Long> checksums = new TreeMap<>();
@@ -43,12 +39,10 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
         return new RowCounts(counts, checksums, method);
     }
 
-    /** Counts in the connection's transaction, if it has one. It fails if a policy would hide rows. */
-    public static RowCounts of(Connection connection, ImportOptions options) throws SQLException {
-        return of(connection, Table.all(connection, options), Checksum.NONE);
-    }
-
-    /** The same with checksums, for these tables and the large objects. */
+    /**
+     * Counts the rows of these tables and the large objects, with checksums. It uses the connection's transaction, if
+     * there is one, and fails if a policy would hide rows.
+     */
     public static RowCounts of(Connection connection, List<Table> tables, Checksum method) throws SQLException {
         List<Part> parts = new ArrayList<>();
         for (Table table : tables) {
@@ -75,11 +69,6 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
                 row.getLong(1),
                 Objects.requireNonNullElse(row.getBigDecimal(2), BigDecimal.ZERO)
                         .longValue());
-    }
-
-    /** Counts all rows as the table's owner, also if its policies apply to the owner. It needs auto-commit mode. */
-    public static long countAsOwner(Connection connection, Table table) throws SQLException {
-        return readAsOwner(connection, table, Checksum.NONE).rows();
     }
 
     static Part readAsOwner(Connection connection, Table table, Checksum method) throws SQLException {

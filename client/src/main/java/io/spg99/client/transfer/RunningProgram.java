@@ -68,12 +68,11 @@ final class RunningProgram implements AutoCloseable {
         return process.getInputStream();
     }
 
-    /** @throws TransferFailure with the program's error, if it fails */
-    void await() {
-        await(() -> false);
-    }
-
-    /** The same, and the program is stopped while {@code pause} holds. */
+    /**
+     * Waits for the end. The program is stopped while {@code pause} holds.
+     *
+     * @throws TransferFailure with the program's error, if it fails
+     */
     void await(BooleanSupplier pause) {
         try {
             int status = Pauses.await(process, pause);

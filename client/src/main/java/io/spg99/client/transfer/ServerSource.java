@@ -100,17 +100,8 @@ public final class ServerSource implements Source {
         return endpoint;
     }
 
-    public int major() {
-        return major;
-    }
-
     public RolesAndSettings rolesAndSettings() {
         return outsideDump;
-    }
-
-    /** Returns the tables that are copied. */
-    public List<Table> tables() {
-        return tables;
     }
 
     /** Returns the size of the tables and their indexes. */

@@ -150,7 +150,8 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
                     Sql.list(connection, JOB_ROLES, row -> new JobRole(row.getString(1), row.getBoolean(2)))) {
                 // A dump without owners names an administrator only in its jobs.
                 if (roles.isMapped(role.name())
-                        || (!role.exists() && Roles.named(List.of(role.name())).isMapped(role.name()))) {
+                        || (!role.exists()
+                                && Roles.named(List.of(role.name()), List.of()).isMapped(role.name()))) {
                     Sql.strings(connection, GIVE_TO_OWNER, role.name());
                 }
             }

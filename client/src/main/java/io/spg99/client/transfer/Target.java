@@ -40,17 +40,10 @@ public final class Target implements AutoCloseable {
         this.atExit = new AtExit(this::interrupted);
     }
 
-    /** Creates an empty database. It replaces one whose import has failed or was interrupted, and no other. */
-    public static Target create(Platform platform, String source, Progress progress) {
-        return create(platform, source, Optional.empty(), progress);
-    }
-
-    /** The same, with the source's locale. */
-    public static Target create(Platform platform, String source, Optional<String> locale, Progress progress) {
-        return create(platform, source, locale, Optional.empty(), progress);
-    }
-
-    /** The same, with the source's major version too. */
+    /**
+     * Creates an empty database with the source's locale and major version. It replaces one whose import has failed or
+     * was interrupted, and no other.
+     */
     public static Target create(
             Platform platform, String source, Optional<String> locale, Optional<Integer> version, Progress progress) {
         Optional<Platform.Database> existing = platform.find();

@@ -76,16 +76,6 @@ public final class TargetFacts {
     }
 
     /** Returns what every build has, for a check that creates no database. */
-    public static TargetFacts assumed() {
-        return assumed(SortOrder.CODE_POINTS);
-    }
-
-    /** The same, for a database with this setting {@code locale}. */
-    public static TargetFacts assumed(String locale) {
-        return assumed(locale, PostgresVersions.BUNDLED);
-    }
-
-    /** The same, on this major version. */
     public static TargetFacts assumed(String locale, int major) {
         return new TargetFacts(
                 false,

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import static io.spg99.client.transfer.TransferFixtures.importOptions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.BufferedReader;
@@ -31,7 +32,7 @@ class ArchiveTest {
             COMMENT - EXTENSION "uuid-ossp"                      | NEVER
             """)
     void eachEntryHasItsPass(String entry, Restore.Pass pass) {
-        assertEquals(pass, Restore.pass(entry, new ImportOptions(1, List.of(), List.of("uuid-ossp"))));
+        assertEquals(pass, Restore.pass(entry, importOptions(1, List.of(), List.of("uuid-ossp"))));
     }
 
     @Test

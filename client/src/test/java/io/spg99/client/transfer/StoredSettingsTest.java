@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import static io.spg99.client.transfer.TransferFixtures.assumed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
@@ -21,7 +22,7 @@ class StoredSettingsTest {
         StoredSettings settings =
                 new StoredSettings(List.of(new StoredSettings.Setting(Optional.empty(), "lc_time", locale)));
 
-        List<Finding> findings = settings.findings(Roles.named(List.of()), TargetFacts.assumed());
+        List<Finding> findings = settings.findings(Roles.named(List.of(), List.of()), assumed());
 
         assertEquals(stops, findings.stream().anyMatch(finding -> finding.line().contains("the import stops")));
     }

@@ -55,10 +55,6 @@ public final class BuildInstaller {
         this.progress = progress;
     }
 
-    public AddedBuild install(boolean postgis) throws IOException {
-        return install(PostgresMajor.BUNDLED, postgis);
-    }
-
     /** Installs conda-forge's server, unless it is there, and makes it the preferred build of its major version. */
     public AddedBuild install(PostgresMajor major, boolean postgis) throws IOException {
         String plain = "conda-forge-" + major;

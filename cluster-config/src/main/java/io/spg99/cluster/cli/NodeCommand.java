@@ -147,7 +147,14 @@ final class NodeCommand implements Callable<Integer> {
                     .formatted(pki.toAbsolutePath().normalize()));
         }
         MemberSettings member = new MemberSettings(
-                        Set.of(role), host, port, seeds, SettingsFile.readIfAny(Optional.ofNullable(config)))
+                        Set.of(role),
+                        host,
+                        host,
+                        port,
+                        seeds,
+                        Optional.empty(),
+                        SettingsFile.readIfAny(Optional.ofNullable(config)),
+                        0)
                 .withRecovery(RecoveryNumber.read(pki));
         try {
             if (role == Role.GENERATION) {

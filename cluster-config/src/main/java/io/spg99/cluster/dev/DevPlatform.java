@@ -133,16 +133,6 @@ public final class DevPlatform {
      * @param progress told of each step that may take more than a moment
      * @throws UserError if the user must change something first
      */
-    public static DevPlatform start(Options given, Consumer<String> progress) throws IOException {
-        return start(given, FirstDatabase.demo(Optional.empty()), progress);
-    }
-
-    /** The same with another first database. */
-    public static DevPlatform start(Options given, FirstDatabase first, Consumer<String> progress) throws IOException {
-        return start(given, first, StockOptions.NONE, progress);
-    }
-
-    /** The same in place of the postgres image. */
     public static DevPlatform start(Options given, FirstDatabase first, StockOptions stock, Consumer<String> progress)
             throws IOException {
         Config all = SettingsFile.withDefaults(given.settings());
@@ -327,11 +317,14 @@ public final class DevPlatform {
             return new MemberSettings(
                             EnumSet.complementOf(others),
                             HOST,
+                            HOST,
                             options.clusterPort(),
                             List.of(),
+                            Optional.empty(),
                             options.settings()
                                     .withValue(Computes.PARAMETERS, ConfigValueFactory.fromIterable(parameters))
-                                    .withValue(SettingsFile.BIND, ConfigValueFactory.fromAnyRef(address.bind())))
+                                    .withValue(SettingsFile.BIND, ConfigValueFactory.fromAnyRef(address.bind())),
+                            0)
                     .withRecovery(RecoveryNumber.read(directory.pki()));
         }
     }

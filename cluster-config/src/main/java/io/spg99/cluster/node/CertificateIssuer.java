@@ -46,10 +46,6 @@ final class CertificateIssuer {
         Request {
             hosts = MessageBounds.last(hosts, MOST_HOSTS);
         }
-
-        Request(Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo) {
-            this(requests, hosts, replyTo, Optional.empty());
-        }
     }
 
     /** @param certificates in PEM, by name as in the request */

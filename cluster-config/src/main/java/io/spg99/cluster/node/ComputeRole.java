@@ -47,12 +47,14 @@ import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -228,7 +230,10 @@ final class ComputeRole {
                 recovery,
                 formats::whyNoSeals,
                 lags,
-                group -> discovery.reportingGroups().contains(group));
+                group -> discovery.reportingGroups().contains(group),
+                DeletionPolicy.FINAL,
+                Optional.empty(),
+                DeletionTime::of);
     }
 
     /** A Pageserver on a node without the catalog knows no gaps, so it cannot tell when a recovery's first day ends. */
@@ -287,7 +292,9 @@ final class ComputeRole {
                 ClusterClock.CLOCK,
                 // The system database gets the timeline of the last recovery from its singleton.
                 history(0),
-                moves.placement());
+                moves.placement(),
+                Optional.empty(),
+                SchedulerServices.unmeasured());
     }
 
     /**

@@ -27,6 +27,7 @@ import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.WholeFileBudget;
 import io.spg99.storage.time.ClusterClock;
@@ -69,7 +70,7 @@ public final class Computes {
             return own.get();
         }
         try {
-            return InstalledPostgres.open(Path.of(home), directory, user);
+            return InstalledPostgres.open(Path.of(home), PostgresMajor.BUNDLED, directory, user);
         } catch (IOException | InvalidPathException e) {
             throw unusable(e);
         }

@@ -39,11 +39,7 @@ final class DrainCheck {
      * @param buildsOnlyHere the builds that no such node has
      * @param withoutRoom the awake databases for which no such node has memory
      */
-    record Facts(Set<String> awake, boolean hasOpenPeer, Set<String> buildsOnlyHere, Set<String> withoutRoom) {
-        Facts(Set<String> awake, boolean hasOpenPeer, Set<String> buildsOnlyHere) {
-            this(awake, hasOpenPeer, buildsOnlyHere, Set.of());
-        }
-    }
+    record Facts(Set<String> awake, boolean hasOpenPeer, Set<String> buildsOnlyHere, Set<String> withoutRoom) {}
 
     private final Supplier<CompletionStage<Set<String>>> catalog;
     private final Duration limit;

@@ -32,24 +32,7 @@ public record MemberSettings(
         seeds = List.copyOf(seeds);
     }
 
-    /** Of a platform that was never recovered. */
-    public MemberSettings(
-            Set<Role> roles,
-            String host,
-            String bind,
-            int port,
-            List<String> seeds,
-            Optional<TlsIdentity> tls,
-            Config settings) {
-        this(roles, host, bind, port, seeds, tls, settings, 0);
-    }
-
     public MemberSettings withRecovery(int number) {
         return new MemberSettings(roles, host, bind, port, seeds, tls, settings, number);
-    }
-
-    /** On one machine with all others. */
-    public MemberSettings(Set<Role> roles, String host, int port, List<String> seeds, Config settings) {
-        this(roles, host, host, port, seeds, Optional.empty(), settings);
     }
 }

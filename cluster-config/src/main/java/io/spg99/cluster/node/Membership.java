@@ -99,14 +99,12 @@ final class Membership {
     }
 
     /**
-     * Runs {@code stop} when the JVM is told to end (SIGINT, SIGTERM); the JVM waits for it, but not for ever. Pekko cuts its
-     * connections at that moment unless it knows of something that still needs them: a hook of one's own would not do.
+     * Runs {@code stop} when the JVM is told to end (SIGINT, SIGTERM); the JVM waits for it, but not for ever. Pekko
+     * cuts its connections at that moment unless it knows of something that still needs them: a hook of one's own would
+     * not do.
+     *
+     * @param first runs before the time of {@code stop} begins, and must have a limit of its own
      */
-    static Cancellable onJvmShutdown(ActorSystem<?> system, Runnable stop) {
-        return onJvmShutdown(system, () -> {}, stop);
-    }
-
-    /** @param first runs before the time of {@code stop} begins, and must have a limit of its own */
     static Cancellable onJvmShutdown(ActorSystem<?> system, Runnable first, Runnable stop) {
         return CoordinatedShutdown.get(system).addCancellableJvmShutdownHook(() -> {
             first.run();
@@ -163,11 +161,6 @@ final class Membership {
         own.put("pekko.remote.artery.transport", settings.tls().isPresent() ? "tls-tcp" : "tcp");
         own.put("pekko.remote.artery.canonical.port", settings.port());
         return ConfigFactory.parseMap(own).withFallback(common).resolve();
-    }
-
-    /** Without any settings of a user. */
-    static Config common() {
-        return common(ConfigFactory.empty());
     }
 
     /**

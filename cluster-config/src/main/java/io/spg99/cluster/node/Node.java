@@ -386,11 +386,6 @@ public final class Node {
         return context.resources().meters().scrape();
     }
 
-    /** The health of each of the node's roles. */
-    public SortedMap<String, Health.RoleHealth> health() {
-        return health.roles();
-    }
-
     /**
      * Like {@link #health}, for a supervisor that stops the next node as soon as this one is ready: this node's
      * Safekeeper must be able to stand in for the one that will be stopped.

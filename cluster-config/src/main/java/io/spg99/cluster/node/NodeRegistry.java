@@ -287,7 +287,8 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 });
         peers().forEach(member -> sendCopy(registryOf(member)));
         ClusterNode node = table().node(name).or(() -> before.node(name)).orElseThrow();
-        file.afterNextWrite(stored -> request.replyTo().tell(stored ? new ClusterNodes.Changed(node) : notStored()));
+        file.afterNextWrite(
+                stored -> request.replyTo().tell(stored ? new ClusterNodes.Changed(node, List.of()) : notStored()));
         file.store(records);
     }
 

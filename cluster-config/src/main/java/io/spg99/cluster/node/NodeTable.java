@@ -221,6 +221,8 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
                 Instant.ofEpochMilli(since),
                 drained,
                 databases.orElse(null),
-                facts.zone().isEmpty() ? null : facts.zone());
+                facts.zone().isEmpty() ? null : facts.zone(),
+                null,
+                null);
     }
 }

@@ -101,18 +101,13 @@ public final class ObjectStorage {
         return keys.isPresent() ? new EncryptedStore(raw, keys.get()) : new PlainStore(raw, setting);
     }
 
-    /** Opening it writes nothing, so that read-only credentials are enough. */
-    public static ObjectStore openForReading(Config root, Path directory) throws IOException {
-        return openForReading(root, directory, keys(root), KEY_FILE);
-    }
-
     /** Like {@link #open(Config, Path, Optional, String)}, and writes nothing. */
     public static CheckedStore openForReading(Config root, Path directory, Optional<KeySource> keys, String setting)
             throws IOException {
         requireValid(root);
         ObjectStore raw = isLocal(root)
                 ? LocalObjectStore.forReading(directory)
-                : new S3ObjectStore(s3(root.getConfig("spg99.object-storage.s3")));
+                : new S3ObjectStore(s3(root.getConfig("spg99.object-storage.s3")), RequestObserver.NONE);
         return keys.isPresent() ? EncryptedStore.forReading(raw, keys.get()) : new PlainStore(raw, setting);
     }
 

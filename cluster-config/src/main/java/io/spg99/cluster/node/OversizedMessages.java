@@ -108,7 +108,7 @@ final class OversizedMessages implements Extension {
                 begin.owner().tell(new GenerationEvent.Ended(begin.spec().generation(), false, reason));
             case GenerationCommand.Recover recover -> recipient.tell(GenerationCommand.Kill.INSTANCE);
             case GenerationCommand.TakeOver takeOver -> recipient.tell(GenerationCommand.Kill.INSTANCE);
-            case ReplicaHost.Begin begin -> begin.owner().tell(new ReplicaEvent.Failed(begin.id(), reason));
+            case ReplicaHost.Begin begin -> begin.owner().tell(new ReplicaEvent.Failed(begin.id(), reason, false));
             default ->
                 Stream.concat(Stream.of(recipient), actorsIn(message))
                         .filter(OversizedMessages::isAsk)

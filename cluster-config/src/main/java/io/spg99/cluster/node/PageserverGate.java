@@ -117,7 +117,6 @@ final class PageserverGate implements PageserverDirectory {
     }
 
     /** Includes the refused ones, because {@code Forget} only ends work. */
-    @Override
     public List<ActorRef<PageserverCommand>> all() {
         return listed.all();
     }

@@ -115,7 +115,7 @@ public final class PartNode {
         if (stopHook != null) {
             stopHook.cancel();
         }
-        stopHook = Membership.onJvmShutdown(begun, this::stop);
+        stopHook = Membership.onJvmShutdown(begun, () -> {}, this::stop);
         system = begun;
         return begun;
     }

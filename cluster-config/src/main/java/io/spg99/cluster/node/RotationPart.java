@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -85,7 +86,9 @@ final class RotationPart {
                     .findAny()
                     .orElseThrow(() -> new IOException("it finds no control node to issue its certificates"));
             CertificateIssuer.Issued issued = ask(
-                    issuer, replyTo -> new CertificateIssuer.Request(SigningRequest.texts(requests), hosts, replyTo));
+                    issuer,
+                    replyTo -> new CertificateIssuer.Request(
+                            SigningRequest.texts(requests), hosts, replyTo, Optional.empty()));
             identities.renew(requests, issued.certificates());
         }
 

@@ -20,11 +20,4 @@ public record SafekeeperNodeSettings(
         Path pki,
         int walPort,
         boolean tcpOnly,
-        SafekeeperGroup group) {
-
-    /** A Safekeeper of the first group. */
-    public SafekeeperNodeSettings(
-            MemberSettings member, SafekeeperId id, Path directory, Path pki, int walPort, boolean tcpOnly) {
-        this(member, id, directory, pki, walPort, tcpOnly, SafekeeperGroup.FIRST);
-    }
-}
+        SafekeeperGroup group) {}

@@ -157,7 +157,7 @@ public final class SettingsFile {
         SettingsSyntax syntax = new SettingsSyntax(file);
         Config settings = syntax.parse();
         Variables.check(System.getenv(), settings, syntax::source);
-        Config defaults = Membership.common();
+        Config defaults = Membership.common(ConfigFactory.empty());
         settings.entrySet().stream()
                 .sorted(Comparator.comparingInt(
                         entry -> entry.getValue().origin().lineNumber()))

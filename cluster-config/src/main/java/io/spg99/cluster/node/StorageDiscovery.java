@@ -23,7 +23,7 @@ final class StorageDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
     private final NodeContext node;
-    private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers();
+    private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers(SafekeeperGroup.FIRST);
 
     /** The groups beyond the first, from the time at which one of them is first needed or heard of. */
     private final Map<SafekeeperGroup, ReceptionistSafekeepers> otherGroups = new ConcurrentHashMap<>();

@@ -14,6 +14,7 @@ import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -81,7 +82,7 @@ public final class ControlInspections {
     /** A catalog that is slow or away must not make the Pageserver take the work for abandoned. */
     private CompletionStage<IntegrityReport> inspect(Inspection inspection) {
         return inspection.mode() == Mode.SCRUB
-                ? pageservers.inspect(inspection)
+                ? pageservers.inspect(inspection, () -> CompletableFuture.completedStage(true))
                 : pageservers.inspect(
                         inspection,
                         () -> requests.isRequested(inspection.owner(), inspection.mode())

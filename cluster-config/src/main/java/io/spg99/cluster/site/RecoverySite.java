@@ -110,11 +110,6 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
     }
 
     @Override
-    public Bucket writeBucket() throws IOException {
-        return writeBucket(ObjectStorage.keys(settings));
-    }
-
-    @Override
     public Bucket readBucket(Optional<KeySource> keys) throws IOException {
         return new Bucket(
                 ObjectStorage.openForReading(settings, DataDirectory.objects(data), keys, ObjectStorage.KEY_FILE));
@@ -144,12 +139,7 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
 
     @Override
     public Recoveries recoveries(ObjectStore bucket, TimelineId platform) {
-        return new SystemTimeline(bucket, platform);
-    }
-
-    @Override
-    public PostgresBinaries postgres(Path directory, OsUser user) throws IOException {
-        return Computes.postgres(settings, () -> PostgresBinaries.unpack(directory), directory, user);
+        return new SystemTimeline(bucket, platform, 0);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -35,11 +36,12 @@ record EarlierJournal(PostgresProcess server, Connection connection) implements 
         // A copied directory may belong to another user.
         user.ownTree(directory);
         Files.deleteIfExists(directory.resolve("postmaster.pid"));
-        int port = FreePort.on(InetAddress.getLoopbackAddress());
+        int port = FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
         PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
                 binaries,
                 user,
                 directory,
+                Map.of(),
                 Map.of(
                         "listen_addresses",
                         "127.0.0.1",

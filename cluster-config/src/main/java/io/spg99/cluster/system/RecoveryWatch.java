@@ -54,13 +54,8 @@ public final class RecoveryWatch {
     /**
      * @param bucket empty on a node without object storage
      * @param onSuperseded must not block
+     * @param onRead is called after each request that has worked, which saves health a request of its own
      */
-    public static Behavior<Message> create(
-            Optional<SystemTimeline> bucket, Duration interval, Executor blocking, Runnable onSuperseded) {
-        return create(bucket, interval, blocking, onSuperseded, () -> {});
-    }
-
-    /** @param onRead is called after each request that has worked, which saves health a request of its own */
     public static Behavior<Message> create(
             Optional<SystemTimeline> bucket,
             Duration interval,

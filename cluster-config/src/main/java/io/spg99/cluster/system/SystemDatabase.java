@@ -267,7 +267,9 @@ public final class SystemDatabase {
                 NAME,
                 Profile.L1,
                 promised.base().timeline().timeline().value(),
-                tunables);
+                tunables,
+                Optional.empty(),
+                Optional.empty());
         ActorRef<Database.Command> database = context.spawn(
                 Database.ofJournal(
                         spec,

@@ -92,11 +92,6 @@ public final class SystemTimeline implements Recoveries {
         Base make(TimelineId timeline) throws IOException;
     }
 
-    /** For a node of a platform that was never recovered, or for a caller that is no node. */
-    public SystemTimeline(ObjectStore objects, TimelineId id) {
-        this(objects, id, 0);
-    }
-
     /** @param recovery the one that this node's cluster belongs to */
     public SystemTimeline(ObjectStore objects, TimelineId id, int recovery) {
         this(objects, id, recovery, true);

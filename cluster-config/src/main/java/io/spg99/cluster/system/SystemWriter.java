@@ -13,6 +13,7 @@ import io.spg99.storage.machine.OwnAddresses;
 import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.socket.UnixSocket;
 import io.spg99.storage.thread.Delay;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -109,7 +110,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
     }
 
     private void ask() {
-        tell(new GatewayRegistry.Checkout(SystemDatabase.ID, this, 1, false));
+        tell(new GatewayRegistry.Checkout(SystemDatabase.ID, this, 1, false, ClusterClock.now()));
     }
 
     /** A machine that may have had the writer is gone. */

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +74,8 @@ class LostKeysTest {
         DevPlatform.start(
                         new DevPlatform.Options(
                                 data, 0, 0, DevPlatform.Safekeepers.INSIDE, 0, "5m", ConfigFactory.empty(), false),
+                        FirstDatabase.demo(Optional.empty()),
+                        StockOptions.NONE,
                         said::add)
                 .stop();
     }

@@ -128,7 +128,7 @@ class DoctorTest {
     void givenAnAddedBuild_whenItIsOlderThanTheBundleOrBroken_thenItIsNamed() throws IOException {
         Path builds = Files.createDirectories(directory.resolve("builds"));
         BuildCheck check = new BuildCheck(node("compute", ""), new BuildDirectories(List.of(builds)));
-        AddedBuild added = new AddedBuild("17-icu78-lz4", "17.9", Path.of("/opt/postgres"), Set.of());
+        AddedBuild added = new AddedBuild("17-icu78-lz4", "17.9", Path.of("/opt/postgres"), Set.of(), Optional.empty());
 
         String bundled = PostgresBinaries.bundledVersion();
         assertFinds(
@@ -138,10 +138,11 @@ class DoctorTest {
                 bundled + " or newer of Debian 13's or PGDG's package postgresql-17");
         assertEquals(
                 Status.OK,
-                check.checkVersion(new AddedBuild(added.name(), bundled, added.home(), Set.of()))
+                check.checkVersion(new AddedBuild(added.name(), bundled, added.home(), Set.of(), Optional.empty()))
                         .status());
         assertFinds(
-                List.of(check.checkVersion(new AddedBuild("18-icu78-lz4", "18.6", added.home(), Set.of()))),
+                List.of(check.checkVersion(
+                        new AddedBuild("18-icu78-lz4", "18.6", added.home(), Set.of(), Optional.empty()))),
                 Status.WARNING,
                 "lacks its security fixes",
                 "PGDG's package postgresql-18, and run 'spg99 postgres add --version 18 /usr'");

@@ -10,6 +10,7 @@ import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -47,11 +48,12 @@ public final class TestJournal implements AutoCloseable {
                 PostgresProcess.environment(),
                 "",
                 HANG);
-        port = FreePort.on(InetAddress.getLoopbackAddress());
+        port = FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
         launch = new PostgresProcess.Launch(
                 binaries,
                 user,
                 data,
+                Map.of(),
                 Map.of("listen_addresses", "127.0.0.1", "port", String.valueOf(port), "unix_socket_directories", ""),
                 false,
                 PostgresLog.platformSink(Map.of("database", "journal")));

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.cluster.node.NodeFixtures.memberSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -68,7 +69,7 @@ class ClusterBootstrapTest {
     private MemberSettings settings(int node, List<String> seeds) {
         // Pekko does not repeat a request to join by itself, so a node that joins late also shows that JoinPacer works.
         Config paced = ConfigFactory.parseString("pekko.cluster.seed-node-timeout = 1h");
-        return new MemberSettings(Set.of(Role.CONTROL), HOST, ports.get(node), seeds, paced);
+        return memberSettings(Set.of(Role.CONTROL), HOST, ports.get(node), seeds, paced);
     }
 
     private ActorSystem<?> start(int node) throws IOException {

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 /** When the drain of a node has finished, and what it says if it cannot. */
 class DrainCheckTest {
 
-    private static final Facts EMPTY = new Facts(Set.of(), true, Set.of());
-    private static final Facts BUSY = new Facts(Set.of("db_1"), true, Set.of());
-    private static final Facts OWN_BUILD = new Facts(Set.of(), true, Set.of("17-lz4"));
+    private static final Facts EMPTY = new Facts(Set.of(), true, Set.of(), Set.of());
+    private static final Facts BUSY = new Facts(Set.of("db_1"), true, Set.of(), Set.of());
+    private static final Facts OWN_BUILD = new Facts(Set.of(), true, Set.of("17-lz4"), Set.of());
 
     private final List<CompletableFuture<Set<String>>> queries = new ArrayList<>();
     private final DrainCheck check = new DrainCheck(
@@ -68,7 +68,7 @@ class DrainCheckTest {
 
     @Test
     void givenADatabaseThatStays_thenItIsNamedOnceItHasHadItsTimeWithAnotherNode() {
-        assertBlocked("no other compute node", at(100, new Facts(Set.of("db_1"), false, Set.of())));
+        assertBlocked("no other compute node", at(100, new Facts(Set.of("db_1"), false, Set.of(), Set.of())));
         assertEquals(Result.PROCEEDING, at(189, BUSY));
         assertBlocked("db_1", at(190, BUSY));
     }

@@ -15,8 +15,10 @@ import io.spg99.cluster.health.NodeReport.Storage;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,20 +58,26 @@ class HealthReportsTest {
                 CERTIFICATES,
                 List.of("sk1"),
                 new NodeReport.Lag(Map.of("sk1", 7L), 8, 9),
-                List.of(faults)));
+                List.of(faults),
+                Set.of(),
+                null,
+                null,
+                0,
+                NodeReport.Keys.NONE));
     }
 
     @Test
     void givenANodeThatIsStarting_thenItMissesItsSafekeepersOnlyOnceItHasStarted() {
         ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
-        ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry());
+        ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry(), ChronoUnit.MILLENNIA.getDuration());
         health.onStarting(Instant.EPOCH);
         AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
         AtomicInteger rounds = new AtomicInteger();
         Supplier<ClusterView> nothing = () -> {
             rounds.incrementAndGet();
             now.updateAndGet(time -> time.plusSeconds(5));
-            return new ClusterView(List.of(), Set.of(), Map.of(), List.of(), Set.of(), Set.of());
+            return new ClusterView(
+                    List.of(), Set.of(), Map.of(), List.of(), Set.of(), Set.of(), List.of(SafekeeperGroup.FIRST));
         };
         control.systemActorOf(
                 HealthCollector.create(new HealthCollector.Ports(nothing, health, 100, now::get)),
@@ -88,19 +96,26 @@ class HealthReportsTest {
         ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
         ActorSystem<Void> compute = cluster.join(Role.COMPUTE, Behaviors.empty());
         MeterRegistry meters = new SimpleMeterRegistry();
-        ClusterHealth health = new ClusterHealth(meters);
+        ClusterHealth health = new ClusterHealth(meters, ChronoUnit.MILLENNIA.getDuration());
         AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(1L, 2L));
         HealthCollector.Ports ports = new HealthCollector.Ports(
-                () -> new ClusterView(List.of(), members.get(), Map.of("sk1", ""), List.of(), Set.of(), Set.of()),
+                () -> new ClusterView(
+                        List.of(),
+                        members.get(),
+                        Map.of("sk1", ""),
+                        List.of(),
+                        Set.of(),
+                        Set.of(),
+                        List.of(SafekeeperGroup.FIRST)),
                 health,
                 100,
                 InstantSource.fixed(Instant.EPOCH));
         control.systemActorOf(HealthCollector.create(ports), "collector", Props.empty());
-        control.systemActorOf(HealthReporter.create(() -> {}), "reporter", Props.empty())
+        control.systemActorOf(HealthReporter.create(() -> {}, () -> false), "reporter", Props.empty())
                 .tell(examined(1, Storage.OK));
         AtomicBoolean told = new AtomicBoolean();
-        ActorRef<HealthReporter.Message> reporter =
-                compute.systemActorOf(HealthReporter.create(() -> told.set(true)), "reporter", Props.empty());
+        ActorRef<HealthReporter.Message> reporter = compute.systemActorOf(
+                HealthReporter.create(() -> told.set(true), () -> false), "reporter", Props.empty());
 
         Awaitility.await("the problem and the answer").until(() -> {
             reporter.tell(examined(2, Storage.UNREADABLE, new Fault(Kind.OBJECT_STORAGE, "db2", "", "fails", "fix")));
@@ -122,14 +137,15 @@ class HealthReportsTest {
     @Test
     void givenANodeThatWasRemovedAndJoinsAgain_thenItIsAProblemUntilItHasStarted() {
         ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
-        ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry());
-        List<ClusterNode> nodes =
-                List.of(new ClusterNode("db2", "db2:1", List.of("gateway"), "1", "up", Instant.EPOCH, false, null));
+        ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry(), ChronoUnit.MILLENNIA.getDuration());
+        List<ClusterNode> nodes = List.of(new ClusterNode(
+                "db2", "db2:1", List.of("gateway"), "1", "up", Instant.EPOCH, false, null, null, null, null));
         AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(2L));
         AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
         Supplier<ClusterView> view = () -> {
             now.updateAndGet(time -> time.plusSeconds(2));
-            return new ClusterView(nodes, members.get(), Map.of(), List.of(), Set.of(), Set.of());
+            return new ClusterView(
+                    nodes, members.get(), Map.of(), List.of(), Set.of(), Set.of(), List.of(SafekeeperGroup.FIRST));
         };
         control.systemActorOf(
                 HealthCollector.create(new HealthCollector.Ports(view, health, 100, now::get)),

@@ -48,10 +48,10 @@ class LongHistoryTest {
                 new WalHistory(terms),
                 begin,
                 begin,
-                new WalSource(id, "10.0.0.1", 6500),
+                new WalSource(id, "10.0.0.1", 6500, null),
                 SafekeeperId.ALL);
         Config config = ConfigFactory.parseString("pekko.actor.provider = local")
-                .withFallback(Membership.common())
+                .withFallback(Membership.common(ConfigFactory.empty()))
                 .resolve();
         ActorSystem system = ActorSystem.create("history", config);
         try {

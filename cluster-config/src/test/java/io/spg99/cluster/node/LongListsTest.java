@@ -63,7 +63,7 @@ class LongListsTest {
         ActorSystem<Void> second = cluster.joinAs("db2", Role.COMPUTE);
         CertificateRecords certificates = certificates();
         NodeRecords nodes = nodes();
-        List<HostedRun> runs = Stream.generate(() -> new HostedRun(digits(32), 2, true))
+        List<HostedRun> runs = Stream.generate(() -> new HostedRun(digits(32), 2, true, false))
                 .limit(16_000)
                 .toList();
 
@@ -137,7 +137,7 @@ class LongListsTest {
             @Override
             public void tell(String databaseId, Database.Move move) {}
         };
-        NodeStates states = new NodeStates();
+        NodeStates states = new NodeStates(Set::of, Optional.empty(), (node, build) -> false, node -> false);
         ActorRef<GenerationHost.Request> host = system.systemActorOf(Behaviors.ignore(), "host", Props.empty());
         system.systemActorOf(Evacuation.create("node", host, none, states), "evacuation", Props.empty())
                 .tell(new Evacuation.Hosting(Set.copyOf(runs)));

@@ -30,7 +30,7 @@ class MessageSizeTest {
     private static final int HEADER_BYTES = 4096;
 
     private static final Config CONFIG = ConfigFactory.parseString("pekko.actor.provider = local")
-            .withFallback(Membership.common())
+            .withFallback(Membership.common(ConfigFactory.empty()))
             .resolve();
 
     private static Map<String, Bound> bounds;

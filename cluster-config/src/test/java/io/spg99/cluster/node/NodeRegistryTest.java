@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.cluster.node.NodeFixtures.memberSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -87,7 +88,7 @@ class NodeRegistryTest {
 
     /** Each start has another port. */
     private Running start(String name, String... seeds) throws IOException {
-        MemberSettings settings = new MemberSettings(
+        MemberSettings settings = memberSettings(
                 Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, List.of(seeds), ConfigFactory.parseString(PATIENT));
         ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         Path data = Files.createDirectories(directory.resolve(name));

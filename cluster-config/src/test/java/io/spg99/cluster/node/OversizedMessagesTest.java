@@ -60,7 +60,8 @@ class OversizedMessagesTest {
                         switch (question.text()) {
                             case "large" -> new Answer(LARGE);
                             case "safekeeper" ->
-                                new SafekeeperReply.Restored(SAFEKEEPER, TIMELINE, new WalSource(SAFEKEEPER, LARGE, 1));
+                                new SafekeeperReply.Restored(
+                                        SAFEKEEPER, TIMELINE, new WalSource(SAFEKEEPER, LARGE, 1, null));
                             default -> new Answer(question.text());
                         });
         return Behaviors.same();

@@ -38,14 +38,16 @@ class OwnRenewalTest {
         Instant since = node.validSince();
         Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(400));
         List<String> names = List.of(TlsIdentity.MEMBER);
-        String request =
-                SigningRequest.texts(node.due(names, ahead)).values().iterator().next();
+        String request = SigningRequest.texts(node.due(names, List.of(), ahead))
+                .values()
+                .iterator()
+                .next();
 
         Files.writeString(
                 file,
                 PlatformPki.open(pki, ahead).renew(TlsIdentity.MEMBER, List.of(), SigningRequest.key(request), since));
 
         assertEquals(since, node.validSince());
-        assertEquals(Map.of(), node.due(names, ahead));
+        assertEquals(Map.of(), node.due(names, List.of(), ahead));
     }
 }

@@ -104,7 +104,8 @@ class RevocationTest {
                 0,
                 List.of(seeds),
                 Optional.of(member(name)),
-                ConfigFactory.parseString(SETTINGS));
+                ConfigFactory.parseString(SETTINGS),
+                0);
         ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         Revocations revocations =
                 new Revocations(system, name, directory.resolve(name), List.of(TlsIdentity.MEMBER), blocking);

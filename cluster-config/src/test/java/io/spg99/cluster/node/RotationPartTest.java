@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -102,13 +103,24 @@ class RotationPartTest {
                 0,
                 listed.stream().limit(1).map(ClusterNode::address).toList(),
                 Optional.of(pki.internal(TlsIdentity.MEMBER)),
-                ConfigFactory.parseString("pekko.cluster.failure-detector.acceptable-heartbeat-pause = 20s"));
+                ConfigFactory.parseString("pekko.cluster.failure-detector.acceptable-heartbeat-pause = 20s"),
+                0);
         ActorSystem<Void> system = Membership.begin(member, Behaviors.empty(), Map.of());
         systems.add(system);
         Awaitility.await("the member is up")
                 .until(() -> Cluster.get(system).selfMember().status().equals(MemberStatus.up()));
         listed.add(new ClusterNode(
-                name, HOST + ":" + system.address().getPort().orElseThrow(), List.of(role.word()), "1", "up"));
+                name,
+                HOST + ":" + system.address().getPort().orElseThrow(),
+                List.of(role.word()),
+                "1",
+                "up",
+                Instant.EPOCH,
+                false,
+                null,
+                null,
+                null,
+                null));
         NodeSettings settings = new NodeSettings(
                 name,
                 member,
@@ -128,7 +140,7 @@ class RotationPartTest {
     private static Catalog open(TestJournal postgres, StoredMasterKey key) throws SQLException {
         SecureRandom random = new SecureRandom();
         return Catalog.open(
-                CatalogSettings.from(Membership.common(), postgres.url(), TestJournal.USER, ""),
+                CatalogSettings.from(Membership.common(ConfigFactory.empty()), postgres.url(), TestJournal.USER, ""),
                 new MasterKey(key.key(), random),
                 random,
                 Clock.systemUTC());

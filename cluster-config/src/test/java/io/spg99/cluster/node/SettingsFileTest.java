@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.cluster.node.NodeFixtures.memberSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -64,7 +65,7 @@ class SettingsFileTest {
                 spg99.object-storage.kind = s3
                 spg99.lifecycle.keep-deleted = 2 weeks
                 """));
-        Config all = Membership.config(new MemberSettings(Set.of(Role.GATEWAY), "127.0.0.1", 0, List.of(), settings));
+        Config all = Membership.config(memberSettings(Set.of(Role.GATEWAY), "127.0.0.1", 0, List.of(), settings));
         assertEquals(Duration.ofSeconds(3), all.getDuration("spg99.gateway.login-timeout"));
         assertEquals(7, all.getInt("spg99.gateway.pool.size"));
         assertEquals(Duration.ofDays(14), DeletionPolicy.configuredPeriod(all));

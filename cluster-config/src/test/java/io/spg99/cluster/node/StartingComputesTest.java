@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.cluster.node.NodeFixtures.memberSettings;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
@@ -44,8 +45,7 @@ class StartingComputesTest {
                 .map(first -> HOST + ":" + first.address().getPort().orElseThrow())
                 .toList();
         systems.add(Membership.begin(
-                new MemberSettings(
-                        Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, seeds, ConfigFactory.parseString(SETTINGS)),
+                memberSettings(Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, seeds, ConfigFactory.parseString(SETTINGS)),
                 Behaviors.empty(),
                 Map.of()));
         Awaitility.await().until(() -> systems.stream().allMatch(system -> membersUp(system) == systems.size()));

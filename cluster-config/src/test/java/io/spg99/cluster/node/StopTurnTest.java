@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.cluster.node.NodeFixtures.memberSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,7 +74,7 @@ class StopTurnTest {
                 .limit(1)
                 .map(first -> HOST + ":" + first.system().address().getPort().orElseThrow())
                 .toList();
-        MemberSettings settings = new MemberSettings(
+        MemberSettings settings = memberSettings(
                 Set.of(Role.CONTROL),
                 HOST,
                 0,

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.StoreReport;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class StoreReportsTest {
@@ -16,6 +18,14 @@ class StoreReportsTest {
     }
 
     private static String notice(int known, int lacking) {
-        return StoreReports.notice(new StoreReport("0123abcd", SafekeeperId.ALL.getFirst(), "", known, lacking, true));
+        return StoreReports.notice(new StoreReport(
+                "0123abcd",
+                SafekeeperId.ALL.getFirst(),
+                "",
+                known,
+                lacking,
+                true,
+                SafekeeperGroup.FIRST,
+                Optional.empty()));
     }
 }

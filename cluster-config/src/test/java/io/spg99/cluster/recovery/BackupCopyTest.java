@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import static io.spg99.cluster.system.SystemFixtures.systemTimeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,6 +10,7 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.site.CopyTarget;
 import io.spg99.cluster.site.RecoverySite;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.storage.backup.CopyPass;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -93,23 +95,23 @@ class BackupCopyTest {
                 Duration.ZERO,
                 Duration.ZERO,
                 line -> {});
-        assertRefused("is empty", copy::once);
+        assertRefused("is empty", () -> copy.once(CopyPass.VERIFY_WITHIN));
 
         LocalObjectStore bucket = new LocalObjectStore(directory.resolve("data/objects"));
         for (String name : List.of("begin", "created", "recoveries/000000001/begin")) {
             bucket.putIfAbsent("system/" + ID + "/" + name, new byte[0]);
         }
-        assertRefused("has not run since", copy::once);
+        assertRefused("has not run since", () -> copy.once(CopyPass.VERIFY_WITHIN));
 
         bucket.putIfAbsent("system/" + "b".repeat(32) + "/begin", new byte[0]);
-        assertRefused("--platform", copy::once);
+        assertRefused("--platform", () -> copy.once(CopyPass.VERIFY_WITHIN));
         assertFalse(Files.exists(target));
     }
 
     @Test
     void givenACopy_thenANodeRefusesToRunOnItWithoutARecovery() throws IOException {
         LocalObjectStore bucket = new LocalObjectStore(directory);
-        SystemTimeline system = new SystemTimeline(bucket, new TimelineId(ID));
+        SystemTimeline system = systemTimeline(bucket, new TimelineId(ID));
         assertEquals(Optional.empty(), system.mismatch());
 
         bucket.putIfAbsent("backup/catalog/" + ID + "/0000000000400010-01B8DAC5B400", new byte[0]);

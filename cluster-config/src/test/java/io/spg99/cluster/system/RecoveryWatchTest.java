@@ -1,5 +1,6 @@
 package io.spg99.cluster.system;
 
+import static io.spg99.cluster.system.SystemFixtures.systemTimeline;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -57,7 +58,7 @@ class RecoveryWatchTest {
         CompletableFuture<Void> superseded = new CompletableFuture<>();
         Cluster.get(node.system()).manager().tell(Join.create(compute.system().address()));
         node.spawn(RecoveryWatch.create(
-                bucket, Duration.ofMillis(10), ForkJoinPool.commonPool(), () -> superseded.complete(null)));
+                bucket, Duration.ofMillis(10), ForkJoinPool.commonPool(), () -> superseded.complete(null), () -> {}));
         return superseded;
     }
 
@@ -74,7 +75,7 @@ class RecoveryWatchTest {
                 return super.exists(key);
             }
         };
-        CompletableFuture<Void> reader = watch(compute, Optional.of(new SystemTimeline(bucket, PLATFORM)));
+        CompletableFuture<Void> reader = watch(compute, Optional.of(systemTimeline(bucket, PLATFORM)));
         CompletableFuture<Void> other = watch(gateway, Optional.empty());
         assertTrue(requests.await(HANG_SECONDS, TimeUnit.SECONDS));
         assertFalse(reader.isDone() || other.isDone());
@@ -111,7 +112,7 @@ class RecoveryWatchTest {
         Queue<Runnable> requests = new ConcurrentLinkedQueue<>();
         CompletableFuture<Void> superseded = new CompletableFuture<>();
         CommitFence fence = closedFence();
-        renew(fence, Optional.of(new SystemTimeline(bucket, PLATFORM)), requests::add, () -> superseded.complete(null));
+        renew(fence, Optional.of(systemTimeline(bucket, PLATFORM)), requests::add, () -> superseded.complete(null));
         Awaitility.await().until(() -> requests.size() >= 3);
         long lastRequest = System.nanoTime();
 

@@ -1,5 +1,6 @@
 package io.spg99.cluster.system;
 
+import static io.spg99.cluster.system.SystemFixtures.systemTimeline;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -37,7 +38,7 @@ class SystemTimelineTest {
 
     @BeforeEach
     void open() throws IOException {
-        timeline = new SystemTimeline(new LocalObjectStore(directory), SystemTimeline.id(KEY));
+        timeline = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(KEY));
     }
 
     private Base make(TimelineId id) {
@@ -48,7 +49,8 @@ class SystemTimelineTest {
     @Test
     void givenABeginning_whenAnybodyAsks_thenItIsTheOneThatWasDecidedFirst() throws IOException {
         Base first = timeline.base(this::make);
-        Base again = new SystemTimeline(new LocalObjectStore(directory), SystemTimeline.id(KEY)).base(this::make);
+        Base again = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(KEY))
+                .base(this::make);
         assertEquals(1, again.timeline().systemIdentifier());
         assertEquals(first.timeline().start(), again.timeline().start());
         assertArrayEquals(first.timeline().firstWal(), again.timeline().firstWal());
@@ -59,7 +61,7 @@ class SystemTimelineTest {
     void givenTwoPlatformsInOneBucket_thenEachHasItsOwn() throws IOException {
         timeline.base(this::make);
         timeline.setCreated();
-        SystemTimeline other = new SystemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
+        SystemTimeline other = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
         assertNotEquals(timeline.id(), other.id());
         assertEquals(2, other.base(this::make).timeline().systemIdentifier());
         assertFalse(other.isCreated());
@@ -70,7 +72,7 @@ class SystemTimelineTest {
     void givenABucketThatIsNotShared_thenOnlyItsFirstPlatformBegins() throws IOException {
         Config notShared = ConfigFactory.parseString("spg99.object-storage.shared = false");
         timeline.configuredBy(notShared).base(this::make);
-        SystemTimeline other = new SystemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
+        SystemTimeline other = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
 
         assertThrows(IOException.class, () -> other.configuredBy(notShared).base(this::make));
         assertTrue(other.configuredBy(notShared).mismatch().orElseThrow().contains("already has another platform"));

@@ -1,5 +1,6 @@
 package io.spg99.cluster.system;
 
+import static io.spg99.cluster.system.SystemFixtures.systemTimeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -58,7 +59,7 @@ class TimelineDeletionTest {
 
     private void recover(int number) throws IOException {
         TimelineBase base = new TimelineBase(PLATFORM, 1, 1 << 22, new Lsn(1 << 22), new byte[] {4, 5});
-        new SystemTimeline(bucket, PLATFORM).putSuccessor(number, new Base("pg17", base));
+        systemTimeline(bucket, PLATFORM).putSuccessor(number, new Base("pg17", base));
     }
 
     @Test
@@ -95,7 +96,7 @@ class TimelineDeletionTest {
         node(1, 25).sweep();
 
         assertFalse(bucket.exists(WAL));
-        assertEquals(List.of(), new SystemTimeline(bucket, PLATFORM).deferredDeletions(1));
+        assertEquals(List.of(), systemTimeline(bucket, PLATFORM).deferredDeletions(1));
     }
 
     @Test

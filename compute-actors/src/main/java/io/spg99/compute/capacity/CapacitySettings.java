@@ -22,15 +22,6 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
     /** This is for the JVM beside its heap: compiled code, classes, stacks and network buffers. */
     public static final long JVM_BYTES = 512L << 20;
 
-    /** Earlier releases reserved this for the servers that replay WAL into snapshots and branches. */
-    private static final long PAGESERVER_BYTES = 512L << 20;
-
-    /** Reserves too little for a busy Pageserver. Use {@link #from(Config, long, long)}. */
-    @Deprecated
-    public static CapacitySettings from(Config root, long machine, boolean hasPageserver) {
-        return from(root, machine, hasPageserver ? PAGESERVER_BYTES : 0);
-    }
-
     /**
      * Reads {@code spg99.compute}.
      *

@@ -82,21 +82,6 @@ public final class MemoryLedger {
         return enqueue(new Charge(this, tenant, need, urgency, since));
     }
 
-    /** For a server of no tenant. */
-    public Charge request(Need need, Urgency urgency, Instant since) {
-        return request(Optional.empty(), need, urgency, since);
-    }
-
-    /** For a standby of no tenant. */
-    public Charge requestStandby(String databaseId, Need need, Instant since) {
-        return requestStandby(Optional.empty(), databaseId, need, since);
-    }
-
-    /** For a writer of no tenant. */
-    public synchronized Charge requestWriter(String databaseId, Need need, Urgency urgency, Instant since) {
-        return requestWriter(Optional.empty(), databaseId, need, urgency, since);
-    }
-
     /** Like {@link #request}, for a database's standby. */
     public Charge requestStandby(Optional<String> tenant, String databaseId, Need need, Instant since) {
         Charge charge = new Charge(this, tenant, need, Urgency.STANDBY, since);

@@ -157,7 +157,7 @@ public class ComputeNode implements AutoCloseable {
     }
 
     private void chargeSpare() {
-        ledger.request(settings.spareProfile().need(), Urgency.ALWAYS, clock.instant())
+        ledger.request(Optional.empty(), settings.spareProfile().need(), Urgency.ALWAYS, clock.instant())
                 .rests();
     }
 

@@ -43,90 +43,6 @@ public record ComputeSettings(
         libraries = List.copyOf(libraries);
     }
 
-    /** No database may preload a library. */
-    public ComputeSettings(
-            String listenHost,
-            String publicHost,
-            Profile spareProfile,
-            int mostConnections,
-            int startsAtOnce,
-            Duration prepareDeadline,
-            Duration startDeadline,
-            Duration configureDeadline,
-            Duration stopDeadline,
-            List<String> extensions,
-            PortRange ports,
-            boolean limitsMemory) {
-        this(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections,
-                startsAtOnce,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                ports,
-                limitsMemory,
-                List.of());
-    }
-
-    /** With the memory limit. */
-    public ComputeSettings(
-            String listenHost,
-            String publicHost,
-            Profile spareProfile,
-            int mostConnections,
-            int startsAtOnce,
-            Duration prepareDeadline,
-            Duration startDeadline,
-            Duration configureDeadline,
-            Duration stopDeadline,
-            List<String> extensions,
-            PortRange ports) {
-        this(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections,
-                startsAtOnce,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                ports,
-                true);
-    }
-
-    /** With the default ports. */
-    public ComputeSettings(
-            String listenHost,
-            String publicHost,
-            Profile spareProfile,
-            int mostConnections,
-            int startsAtOnce,
-            Duration prepareDeadline,
-            Duration startDeadline,
-            Duration configureDeadline,
-            Duration stopDeadline,
-            List<String> extensions) {
-        this(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections,
-                startsAtOnce,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                PortRange.DEFAULT);
-    }
-
     /** PostgreSQL takes {@code ::} for IPv6 alone, while the node's other ports then accept IPv4 too. */
     String listenAddresses() {
         return listenHost.equals("::") || listenHost.equals("[::]") ? "*" : listenHost;
@@ -152,6 +68,9 @@ public record ComputeSettings(
                 Duration.ofMinutes(10),
                 Duration.ofSeconds(20),
                 Duration.ofSeconds(8),
+                List.of(),
+                PortRange.DEFAULT,
+                true,
                 List.of());
     }
 

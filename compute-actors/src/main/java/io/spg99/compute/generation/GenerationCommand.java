@@ -60,12 +60,9 @@ public sealed interface GenerationCommand extends ComputeMessage {
      */
     record SnapshotPublished(Lsn end, Optional<ReplayCost> progress, Optional<SnapshotPlan> plan)
             implements GenerationCommand {
-        public SnapshotPublished(Lsn end, Optional<ReplayCost> progress) {
-            this(end, progress, Optional.empty());
-        }
 
         public SnapshotPublished(Lsn end) {
-            this(end, Optional.empty());
+            this(end, Optional.empty(), Optional.empty());
         }
     }
 

@@ -49,11 +49,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *
      * @param changesRoles whether the agent still has to apply shared roles
      */
-    record Accepting(int generation, WriterAddress writer, boolean changesRoles) implements GenerationEvent {
-        public Accepting(int generation, WriterAddress writer) {
-            this(generation, writer, false);
-        }
-    }
+    record Accepting(int generation, WriterAddress writer, boolean changesRoles) implements GenerationEvent {}
 
     /**
      * The managed configuration holds (role, database, guard). Together with the quorum's Following this makes the
@@ -153,50 +149,6 @@ public sealed interface GenerationEvent extends ComputeMessage {
         public Load {
             heldBack = heldBack.map(reason -> MessageBounds.text(reason, HELD_BACK_BYTES));
         }
-
-        public Load(
-                int generation,
-                Duration cpu,
-                long memory,
-                long misses,
-                long evicted,
-                boolean wantsSnapshot,
-                Optional<Duration> recovery,
-                Optional<Lsn> checkpoint) {
-            this(
-                    generation,
-                    cpu,
-                    memory,
-                    misses,
-                    evicted,
-                    wantsSnapshot,
-                    recovery,
-                    checkpoint,
-                    false,
-                    Optional.empty(),
-                    0,
-                    Optional.empty(),
-                    Duration.ZERO);
-        }
-
-        public Load(
-                int generation,
-                Duration cpu,
-                long memory,
-                long misses,
-                long evicted,
-                boolean wantsSnapshot,
-                Optional<Duration> recovery) {
-            this(generation, cpu, memory, misses, evicted, wantsSnapshot, recovery, Optional.empty());
-        }
-
-        public Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot) {
-            this(generation, cpu, memory, misses, evicted, wantsSnapshot, Optional.empty());
-        }
-
-        public Load(int generation, Duration cpu, long memory, long misses, long evicted) {
-            this(generation, cpu, memory, misses, evicted, false);
-        }
     }
 
     /** The logical slots. A writer with logical replication sends this every few seconds, and before an orderly end. */
@@ -274,16 +226,6 @@ public sealed interface GenerationEvent extends ComputeMessage {
         public Logins {
             logins = List.copyOf(logins);
             subscriptions = List.copyOf(subscriptions);
-        }
-
-        /** The subscriptions are not named. */
-        public Logins(int generation, List<Login> logins, LoginScope scope, long batch, boolean subscribed) {
-            this(generation, logins, scope, batch, subscribed, List.of());
-        }
-
-        /** Of a database without subscriptions. */
-        public Logins(int generation, List<Login> logins, LoginScope scope, long batch) {
-            this(generation, logins, scope, batch, false);
         }
 
         public GenerationCommand answer(boolean saved) {

@@ -93,7 +93,8 @@ public final class GenerationHost {
             case Adopt adopt -> onAdopt(adopt);
             case Serving serving ->
                 children.computeIfPresent(
-                        serving.child(), (child, run) -> new HostedRun(run.databaseId(), run.generation(), false));
+                        serving.child(),
+                        (child, run) -> new HostedRun(run.databaseId(), run.generation(), false, false));
             case Stopped stopped -> children.remove(stopped.child());
         }
         listener.ifPresent(told -> told.onChanged(Set.copyOf(children.values())));

@@ -12,9 +12,4 @@ public record HostedRun(
         String databaseId,
         int generation,
         boolean standby,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lasting) {
-
-    public HostedRun(String databaseId, int generation, boolean standby) {
-        this(databaseId, generation, standby, false);
-    }
-}
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lasting) {}

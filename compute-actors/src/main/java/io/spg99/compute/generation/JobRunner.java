@@ -248,7 +248,8 @@ final class JobRunner {
                 List.of(),
                 0,
                 List.of(),
-                Optional.of(problem));
+                Optional.of(problem),
+                List.of());
     }
 
     /** If the catalog has not saved the report, the timer repeats it. */

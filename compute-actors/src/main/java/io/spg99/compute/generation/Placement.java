@@ -93,25 +93,11 @@ public final class Placement
 
     private volatile List<Place> places = List.of(Place.HERE);
 
-    /** @param here a generation on this node */
-    public Placement(BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {
-        this(here, PeerNodes.UNKNOWN);
-    }
-
-    public Placement(
-            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here, PeerNodes peers) {
-        this(here, peers, spec -> false);
-    }
-
-    /** @param alwaysFits selects the generations that every node admits, so that they need not leave a full one */
-    public Placement(
-            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here,
-            PeerNodes peers,
-            Predicate<GenerationSpec> alwaysFits) {
-        this(here, peers, alwaysFits, node -> Optional.empty());
-    }
-
-    /** @param zones returns the zone of another node, or of this one for an empty address */
+    /**
+     * @param here a generation on this node
+     * @param alwaysFits selects the generations that every node admits, so that they need not leave a full one
+     * @param zones returns the zone of another node, or of this one for an empty address
+     */
     public Placement(
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here,
             PeerNodes peers,
@@ -164,7 +150,7 @@ public final class Placement
     public Optional<Behavior<GenerationCommand>> adopt(
             String databaseId, int generation, ActorRef<GenerationEvent> owner) {
         Run run = new Run(databaseId, generation);
-        return peers.hostOf(new HostedRun(databaseId, generation, true))
+        return peers.hostOf(new HostedRun(databaseId, generation, true, false))
                 .or(() -> peers.hostOf(new HostedRun(databaseId, generation, true, true)))
                 .map(host -> Behaviors.setup(context -> {
                     boolean local = host.path().address().hasLocalScope();

@@ -8,6 +8,7 @@ import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.postgres.LogNames;
@@ -81,7 +82,13 @@ public final class ReplicaServer {
                         0,
                         Optional.empty(),
                         writer.previous(),
-                        writer.tenant())
+                        writer.tenant(),
+                        false,
+                        WriteLimits.NONE,
+                        Optional.empty(),
+                        List.of(),
+                        false,
+                        false)
                 .withLibraries(writer.libraries())
                 .withIsolation(writer.isolated());
     }

@@ -144,11 +144,6 @@ public final class StartQueue {
         this.clock = clock;
     }
 
-    /** Like the other method, for a start whose tenant is unknown. */
-    public Ticket join(Instant since, Runnable onAdmitted) {
-        return join("", since, onAdmitted);
-    }
-
     /**
      * Returns a ticket, which is admitted at once if there is room.
      *

@@ -156,12 +156,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return key;
     }
 
-    /** Like {@link #ensure}, for the build that the tenants' new databases get. */
-    public String ensureForNewDatabases() throws IOException {
-        return ensureForNewDatabases(build -> true);
-    }
-
-    /** The same, with an added build only if {@code allowed} accepts its name. */
+    /**
+     * Like {@link #ensure}, for the build that the tenants' new databases get. That is an added build only if {@code
+     * allowed} accepts its name.
+     */
     public String ensureForNewDatabases(Predicate<String> allowed) throws IOException {
         Optional<String> added = builds.flatMap(all -> all.forNewDatabases(allowed));
         return added.isEmpty() ? ensure() : ensureFor(added.get());

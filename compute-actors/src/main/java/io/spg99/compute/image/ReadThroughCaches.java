@@ -19,6 +19,7 @@ import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.SharedDisk;
 import io.spg99.storage.readthrough.WholeFileBudget;
+import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
@@ -291,7 +292,7 @@ public final class ReadThroughCaches implements AutoCloseable {
                 requireShared(pgdata),
                 user,
                 laid.sizes(),
-                timed(new SnapshotBlocks(snapshot, reads)),
+                timed(new SnapshotBlocks(snapshot, reads, false, BaseCache.NONE)),
                 snapshot.manifest().end(),
                 settings.withCacheLimit(cacheLimit));
 
@@ -449,7 +450,7 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     private boolean switchSource(Cache cache, SnapshotReader reader) {
         boolean moved = cache.agent.moveTo(
-                timed(new SnapshotBlocks(reader, cache.reads)),
+                timed(new SnapshotBlocks(reader, cache.reads, false, BaseCache.NONE)),
                 reader.manifest().end(),
                 reader::blocks);
         if (moved) {

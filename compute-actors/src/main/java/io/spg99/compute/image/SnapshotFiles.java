@@ -1,7 +1,6 @@
 package io.spg99.compute.image;
 
 import io.spg99.storage.confinement.AllowedPaths;
-import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
@@ -38,11 +37,6 @@ public final class SnapshotFiles implements StartFiles {
 
     /** Of base images, which never change. */
     private final Map<String, DataDirectory.Content> contents = new ConcurrentHashMap<>();
-
-    /** Reads snapshots directly from {@code objects}, on any architecture. */
-    public SnapshotFiles(BaseImages images, ObjectStore objects, OsUser user, ReadThroughCaches caches) {
-        this(images, PageSource.local(objects), user, caches, new PlatformArchitecture(objects, true));
-    }
 
     public SnapshotFiles(
             BaseImages images,

@@ -38,17 +38,4 @@ public record JobReport(
         problem = problem.map(MessageBounds::text);
         recovered = List.copyOf(recovered);
     }
-
-    /** No job has recovered. */
-    public JobReport(
-            Optional<Instant> next,
-            Optional<Duration> claimIn,
-            List<String> running,
-            Optional<String> interval,
-            List<Duration> delays,
-            int succeeded,
-            List<String> failures,
-            Optional<String> problem) {
-        this(next, claimIn, running, interval, delays, succeeded, failures, problem, List.of());
-    }
 }

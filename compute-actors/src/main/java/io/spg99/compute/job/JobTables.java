@@ -91,28 +91,15 @@ public record JobTables(Path socket, String database, String tenantRole) {
             List<JobRun> unscheduled,
             List<JobRun> recovered) {
 
-        static final State NO_EXTENSION =
-                new State(List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
-
-        public State(
-                List<JobRun> claimed,
-                List<String> lost,
-                Optional<Instant> next,
-                Optional<Instant> nextFree,
-                Optional<String> interval) {
-            this(claimed, lost, next, nextFree, interval, List.of(), List.of());
-        }
-
-        public State(
-                List<JobRun> claimed,
-                List<String> lost,
-                Optional<Instant> next,
-                Optional<Instant> nextFree,
-                Optional<String> interval,
-                List<JobRun> unrecorded,
-                List<JobRun> unscheduled) {
-            this(claimed, lost, next, nextFree, interval, unrecorded, unscheduled, List.of());
-        }
+        static final State NO_EXTENSION = new State(
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                List.of());
     }
 
     /** Records the outcomes, plans changed jobs and claims runs, in one transaction. */

@@ -69,10 +69,6 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         public Renew {
             sources = List.copyOf(sources);
         }
-
-        public Renew(Lsn end, List<WalSource> sources, Lsn snapshot) {
-            this(end, sources, snapshot, Optional.empty());
-        }
     }
 
     /** A later generation is the writer now. If this message is lost, the replica lags until it is replaced. */
@@ -133,7 +129,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         this.server = new ReplicaServer(node, begin.id(), begin.writer());
         context.watchWith(begin.owner(), Stop.INSTANCE);
         timers.startSingleTimer(Stop.INSTANCE, LEASE);
-        begin.owner().tell(new ReplicaEvent.Begun(begin.id(), context.getSelf()));
+        begin.owner().tell(new ReplicaEvent.Begun(begin.id(), context.getSelf(), false));
         runUnlessRunning(Step.START, () -> {
             WriterAddress started = server.start(begin.from(), begin.maxStandbyDelay());
             monitor.awaitReplay(started, begin.from().end());

@@ -21,12 +21,7 @@ public sealed interface ReplicaEvent extends ComputeMessage {
      * @param awaitsTransaction it keeps up with the WAL, but admits no session until a transaction with more than 64
      *     subtransactions has ended. It repeats this event every second meanwhile.
      */
-    record Begun(String id, ActorRef<Replica.Command> replica, boolean awaitsTransaction) implements ReplicaEvent {
-
-        public Begun(String id, ActorRef<Replica.Command> replica) {
-            this(id, replica, false);
-        }
-    }
+    record Begun(String id, ActorRef<Replica.Command> replica, boolean awaitsTransaction) implements ReplicaEvent {}
 
     /**
      * The server has answered a query. The first report comes when it has all commits from before its start.
@@ -38,10 +33,6 @@ public sealed interface ReplicaEvent extends ComputeMessage {
 
         public Replayed {
             heldBack = heldBack.map(reason -> MessageBounds.text(reason, GenerationEvent.Load.HELD_BACK_BYTES));
-        }
-
-        public Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) {
-            this(id, address, received, replayed, Optional.empty());
         }
     }
 
@@ -65,10 +56,6 @@ public sealed interface ReplicaEvent extends ComputeMessage {
 
         public Failed {
             reason = MessageBounds.text(reason);
-        }
-
-        public Failed(String id, String reason) {
-            this(id, reason, false);
         }
     }
 }

@@ -28,11 +28,6 @@ public final class ReplicaPlacement {
 
     private volatile List<ActorRef<ReplicaHost.Begin>> hosts = List.of();
 
-    /** For a cluster without zones. */
-    public ReplicaPlacement(Address self, PeerNodes peers, Function<GenerationSpec, Optional<Address>> writers) {
-        this(self, peers, writers, node -> Optional.empty());
-    }
-
     /**
      * @param writers returns the node of a generation, if that is not this node
      * @param zones   returns the zone of a node, if it has one

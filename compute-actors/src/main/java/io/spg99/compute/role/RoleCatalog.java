@@ -81,18 +81,7 @@ public interface RoleCatalog {
             List<String> hidden,
             Optional<String> owner,
             Map<String, RoleDefinition> own,
-            Optional<String> unsharedOwner) {
-
-        /** A shared role or the tenant's user owns the database. */
-        public Applied(
-                String timeline,
-                String version,
-                List<String> hidden,
-                Optional<String> owner,
-                Map<String, RoleDefinition> own) {
-            this(timeline, version, hidden, owner, own, Optional.empty());
-        }
-    }
+            Optional<String> unsharedOwner) {}
 
     /** Leaves out the databases that the catalog does not have. */
     CompletionStage<Map<String, Status>> status(Collection<String> databaseIds);

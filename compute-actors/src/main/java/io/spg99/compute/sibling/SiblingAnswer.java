@@ -49,18 +49,6 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, 
 
         /** The ID of a standard database that is listed before it exists. */
         public static final String NO_ID = "";
-
-        /** The tenant's user owns it. */
-        public Sibling(
-                String id,
-                String name,
-                Optional<String> icuLocale,
-                boolean template,
-                boolean allowsConnections,
-                boolean managed,
-                long bytes) {
-            this(id, name, icuLocale, template, allowsConnections, managed, bytes, Optional.empty());
-        }
     }
 
     public SiblingAnswer {

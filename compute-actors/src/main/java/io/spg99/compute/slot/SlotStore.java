@@ -52,10 +52,6 @@ public final class SlotStore {
     /** The reasons for drops that no report has told yet. A round can fail after a drop. */
     private final Map<String, String> dropped = new ConcurrentHashMap<>();
 
-    public SlotStore(WriterAddress writer, Path pgdata, int segmentSize, Optional<WalHold> hold, SlotLimits limits) {
-        this(writer, pgdata, segmentSize, hold, limits, Optional.empty());
-    }
-
     /** Like the other constructor, and also limits the slots to the server's share of the disk. */
     public SlotStore(
             WriterAddress writer,

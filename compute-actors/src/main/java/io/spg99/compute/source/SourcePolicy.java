@@ -73,11 +73,6 @@ public record SourcePolicy(
     /** @param host the name that TLS verifies; it may be empty */
     public record Source(String host, InetSocketAddress address) {}
 
-    /** A policy for subscriptions. */
-    public SourcePolicy(Predicate<InetSocketAddress> allowed, Predicate<InetSocketAddress> platform) {
-        this(Purpose.SUBSCRIPTION, allowed, platform);
-    }
-
     static SourcePolicy none(Purpose purpose) {
         return new SourcePolicy(purpose, address -> false, address -> false);
     }

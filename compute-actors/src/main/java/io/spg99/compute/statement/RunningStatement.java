@@ -38,17 +38,4 @@ public record RunningStatement(
     public RunningStatement {
         blockedBy = MessageBounds.first(blockedBy, MOST_BLOCKERS);
     }
-
-    public RunningStatement(
-            String id,
-            int process,
-            String user,
-            String application,
-            String state,
-            Instant startedAt,
-            Optional<Instant> transactionStartedAt,
-            Optional<String> waitsFor,
-            String text) {
-        this(id, process, user, application, state, startedAt, transactionStartedAt, waitsFor, text, List.of());
-    }
 }

@@ -35,7 +35,7 @@ class MemoryLedgerTest {
 
     private Charge wake(Need need) {
         now = now.plusMillis(1);
-        return ledger.request(need, Urgency.WAKE, now);
+        return ledger.request(Optional.empty(), need, Urgency.WAKE, now);
     }
 
     private static boolean runs(Charge charge) {
@@ -94,7 +94,7 @@ class MemoryLedgerTest {
     void simultaneousWakesNeverExceedTheLimit() {
         long admitted = IntStream.range(0, 200)
                 .parallel()
-                .mapToObj(number -> ledger.request(L1, Urgency.WAKE, now))
+                .mapToObj(number -> ledger.request(Optional.empty(), L1, Urgency.WAKE, now))
                 .filter(MemoryLedgerTest::runs)
                 .count();
 
@@ -106,10 +106,10 @@ class MemoryLedgerTest {
         Charge full = writer("full", 1000);
         List<String> order = new ArrayList<>();
         BiConsumer<String, Charge> note = (name, charge) -> charge.admission().thenRun(() -> order.add(name));
-        note.accept("growth", ledger.request(L1, Urgency.GROWTH, now.minusSeconds(9)));
-        note.accept("late", ledger.request(L1, Urgency.WAKE, now));
-        note.accept("early", ledger.request(L1, Urgency.WAKE, now.minusSeconds(5)));
-        note.accept("lost", ledger.request(L1, Urgency.LOST_WRITER, now));
+        note.accept("growth", ledger.request(Optional.empty(), L1, Urgency.GROWTH, now.minusSeconds(9)));
+        note.accept("late", ledger.request(Optional.empty(), L1, Urgency.WAKE, now));
+        note.accept("early", ledger.request(Optional.empty(), L1, Urgency.WAKE, now.minusSeconds(5)));
+        note.accept("lost", ledger.request(Optional.empty(), L1, Urgency.LOST_WRITER, now));
 
         full.release();
 
@@ -121,9 +121,9 @@ class MemoryLedgerTest {
         writer("busy", 850);
 
         assertFalse(runs(wake(L1)));
-        assertTrue(runs(ledger.request(L1, Urgency.LOST_WRITER, now)));
-        assertFalse(runs(ledger.request(L1, Urgency.LOST_WRITER, now)));
-        assertTrue(runs(ledger.request(L3, Urgency.ALWAYS, now)));
+        assertTrue(runs(ledger.request(Optional.empty(), L1, Urgency.LOST_WRITER, now)));
+        assertFalse(runs(ledger.request(Optional.empty(), L1, Urgency.LOST_WRITER, now)));
+        assertTrue(runs(ledger.request(Optional.empty(), L3, Urgency.ALWAYS, now)));
     }
 
     @Test
@@ -206,7 +206,7 @@ class MemoryLedgerTest {
 
     private Charge standby(String name, long mebibytes) {
         now = now.plusMillis(1);
-        Charge charge = ledger.requestStandby(name, L1, now);
+        Charge charge = ledger.requestStandby(Optional.empty(), name, L1, now);
         charge.givesWay(Optional.of(() -> asked.add("end " + name)));
         use(charge, mebibytes);
         return charge;
@@ -267,7 +267,7 @@ class MemoryLedgerTest {
         crashed.ends();
         crashed.keepFor("db");
         assertFalse(runs(other));
-        Charge next = ledger.requestWriter("db", L1, Urgency.WAKE, now);
+        Charge next = ledger.requestWriter(Optional.empty(), "db", L1, Urgency.WAKE, now);
         assertTrue(runs(next));
 
         next.keepFor("db");
@@ -290,7 +290,7 @@ class MemoryLedgerTest {
     @Test
     void reservedProfilesAreChargedWhole() {
         ledger.use(new CapacitySettings(1200 * MIB, true, IDLE));
-        ledger.request(L1, Urgency.ALWAYS, now).rests();
+        ledger.request(Optional.empty(), L1, Urgency.ALWAYS, now).rests();
         writer("first", 50);
         writer("second", 50);
 
@@ -380,7 +380,7 @@ class MemoryLedgerTest {
 
         assertEquals(2, countAdmitted(() -> wakeOf("loud")));
         assertEquals(3, countAdmitted(() -> wakeOf("quiet")));
-        assertEquals(5, countAdmitted(() -> ledger.request(L1, Urgency.LOST_WRITER, now)));
+        assertEquals(5, countAdmitted(() -> ledger.request(Optional.empty(), L1, Urgency.LOST_WRITER, now)));
     }
 
     private static long countAdmitted(Supplier<Charge> request) {

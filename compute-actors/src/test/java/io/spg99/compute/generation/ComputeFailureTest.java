@@ -15,6 +15,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.socket.PortRange;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -167,7 +168,10 @@ class ComputeFailureTest {
                 d.startDeadline(),
                 d.configureDeadline(),
                 Duration.ofMillis(500),
-                d.extensions());
+                d.extensions(),
+                PortRange.DEFAULT,
+                true,
+                List.of());
         TestDatabase.Run generation = database.start(2);
         WriterAddress writer = generation.configured().writer();
         try (Connection client = database.connect(writer);
@@ -212,7 +216,10 @@ class ComputeFailureTest {
                 d.startDeadline(),
                 Duration.ofMillis(500),
                 d.stopDeadline(),
-                d.extensions());
+                d.extensions(),
+                PortRange.DEFAULT,
+                true,
+                List.of());
         TestDatabase.Run generation = database.start(2);
         generation.accepting();
 

@@ -112,7 +112,7 @@ class ComputeGenerationTest {
         ComputeNode node = database.node();
         List<StartQueue.Ticket> others = new ArrayList<>();
         while (!node.deferredTasks().hasWaiters()) {
-            others.add(node.deferredTasks().join(Instant.EPOCH, () -> {}));
+            others.add(node.deferredTasks().join("", Instant.EPOCH, () -> {}));
         }
         others.removeLast().release();
 
@@ -125,7 +125,7 @@ class ComputeGenerationTest {
             others.getFirst().release();
             await().until(() -> ask(agent, launchers).equals("1"));
         }
-        await("its place is free again").until(node.deferredTasks().join(Instant.EPOCH, () -> {})::isAdmitted);
+        await("its place is free again").until(node.deferredTasks().join("", Instant.EPOCH, () -> {})::isAdmitted);
         generation.stop();
     }
 
@@ -135,7 +135,7 @@ class ComputeGenerationTest {
         TestDatabase second = new TestDatabase(KIT);
         first.settings = first.settings.withStartsAtOnce(1);
         ComputeNode node = first.node();
-        StartQueue.Ticket taken = node.startQueue().join(Instant.EPOCH, () -> {});
+        StartQueue.Ticket taken = node.startQueue().join("", Instant.EPOCH, () -> {});
 
         TestDatabase.Run one = first.start(2, node);
         TestDatabase.Run other = second.start(2, node);
@@ -147,7 +147,7 @@ class ComputeGenerationTest {
         taken.release();
 
         assertTrue(one.configured().phases().containsKey("line"));
-        assertTrue(node.startQueue().join(Instant.EPOCH, () -> {}).isAdmitted(), "its place is free again");
+        assertTrue(node.startQueue().join("", Instant.EPOCH, () -> {}).isAdmitted(), "its place is free again");
         assertTrue(one.stop().orderly());
     }
 
@@ -157,7 +157,7 @@ class ComputeGenerationTest {
         database.settings = database.settings.withStartsAtOnce(1);
         database.wantedSince = Optional.of(GenerationSpec.FOR_JOBS);
         ComputeNode node = database.node();
-        StartQueue.Ticket taken = node.startQueue().join(Instant.EPOCH, () -> {});
+        StartQueue.Ticket taken = node.startQueue().join("", Instant.EPOCH, () -> {});
         TestDatabase.Run run = database.start(2, node);
         run.owner.expectMessage(new GenerationEvent.InLine(2));
         assertFalse(node.hasWaitingStarts());

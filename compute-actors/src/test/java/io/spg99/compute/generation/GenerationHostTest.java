@@ -80,14 +80,14 @@ class GenerationHostTest implements GenerationHost.Listener {
     void givenACandidate_whenAnotherActorAdoptsIt_thenItServesThatOneAndEndsWithIt() {
         KIT.stop(begin(OptionalInt.of(4)));
         orphaned.expectMessage("db1");
-        awaitHosted(new HostedRun("db1", 5, true));
+        awaitHosted(new HostedRun("db1", 5, true, false));
 
         TestProbe<GenerationEvent> next = KIT.createTestProbe();
         ActorRef<GenerationCommand> adopted = KIT.spawn(RemoteGeneration.adopt("db1", 5, host, next.getRef()));
         adopted.tell(new GenerationCommand.TakeOver(GenerationMessagesTest.RECOVERY));
         next.expectMessageClass(GenerationEvent.Configured.class);
         timePasses(Duration.ofMinutes(1));
-        awaitHosted(new HostedRun("db1", 5, false));
+        awaitHosted(new HostedRun("db1", 5, false, false));
 
         KIT.stop(adopted);
         awaitHosted();
@@ -123,13 +123,13 @@ class GenerationHostTest implements GenerationHost.Listener {
         KIT.spawn(RemoteGeneration.adopt("db", 5, host, owner.getRef()))
                 .tell(new GenerationCommand.TakeOver(GenerationMessagesTest.RECOVERY));
         owner.expectMessageClass(GenerationEvent.Configured.class);
-        awaitHosted(new HostedRun("db", 5, false));
+        awaitHosted(new HostedRun("db", 5, false, false));
     }
 
     @Test
     void givenAWriter_whenItsOwnerIsGone_thenItEndsAtOnce() {
         ActorRef<GenerationCommand> remote = begin(OptionalInt.empty());
-        awaitHosted(new HostedRun("db1", 5, false));
+        awaitHosted(new HostedRun("db1", 5, false, false));
         KIT.stop(remote);
         awaitHosted();
         orphaned.expectNoMessage(Duration.ZERO);

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.generation.GenerationFixtures.generationSpec;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -46,7 +47,7 @@ public class GenerationMessagesTest {
             WalHistory.of(1, new Lsn(0x3000000)).append(4, END),
             END,
             List.of(
-                    new WalSource(SafekeeperId.ALL.getFirst(), "10.0.0.1", 6500),
+                    new WalSource(SafekeeperId.ALL.getFirst(), "10.0.0.1", 6500, null),
                     new WalSource(SafekeeperId.ALL.getLast(), "10.0.0.2", 6501, "/run/spg99/wal")));
 
     static GenerationSpec standby(int generation, int writer, int failures) {
@@ -74,7 +75,7 @@ public class GenerationMessagesTest {
 
     /** Also what {@link PlacementTest} and {@link RemoteGenerationTest} begin. */
     public static GenerationSpec spec(String databaseId, int generation, OptionalInt writer, int failures) {
-        return new GenerationSpec(
+        return generationSpec(
                 databaseId,
                 "app",
                 "tnt_1",
@@ -118,7 +119,7 @@ public class GenerationMessagesTest {
                 new GenerationCommand.TimelineAt(END, RECOVERY.sources(), BASE.start()),
                 GenerationCommand.Checkpoint.INSTANCE,
                 GenerationCommand.PrepareHandOver.INSTANCE,
-                new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),
+                new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED), Optional.empty()),
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
                 GenerationCommand.Look.INSTANCE,
                 GenerationCommand.Probe.INSTANCE,
@@ -144,14 +145,19 @@ public class GenerationMessagesTest {
                 ReplicaEvent.class,
                 new ReplicaEvent.Begun(
                         "r1", KIT.<Replica.Command>createTestProbe().getRef(), true),
-                new ReplicaEvent.Replayed("r1", new WriterAddress("10.0.0.1", 5432, "/run/spg99"), END, Lsn.ZERO),
+                new ReplicaEvent.Replayed(
+                        "r1",
+                        new WriterAddress("10.0.0.1", 5432, "/run/spg99", false),
+                        END,
+                        Lsn.ZERO,
+                        Optional.empty()),
                 new ReplicaEvent.Logged("r1", List.of(new LogLine(Instant.EPOCH, "ERROR", "25006", 7, "refused"))),
                 new ReplicaEvent.SleepWanted("r1"),
-                new ReplicaEvent.Failed("r1", "the disk is full"),
+                new ReplicaEvent.Failed("r1", "the disk is full", false),
                 new ReplicaEvent.Failed("r1", "no node has memory", true));
         for (ComputeMessage command : List.of(
                 new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO, Optional.of(Instant.EPOCH)),
-                new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO),
+                new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO, Optional.empty()),
                 new Replica.Follow(RECOVERY),
                 Replica.Stop.INSTANCE)) {
             assertEquals(command, copy(command));
@@ -182,10 +188,10 @@ public class GenerationMessagesTest {
                                 List.of("job 4"))),
                 new GenerationEvent.SleepWanted(4),
                 new GenerationEvent.MoveWanted(4, 1L << 33),
-                new GenerationEvent.Accepting(4, new WriterAddress("10.0.0.1", 5432, "/run/spg99/db/4")),
+                new GenerationEvent.Accepting(4, new WriterAddress("10.0.0.1", 5432, "/run/spg99/db/4", false), false),
                 new GenerationEvent.Configured(4, 3, Map.of("image", Duration.ofNanos(1_234_567))),
                 new GenerationEvent.Followed(
-                        4, END, Lsn.ZERO, Optional.of(new WriterAddress("10.0.0.1", 40_001, "/run/spg99"))),
+                        4, END, Lsn.ZERO, Optional.of(new WriterAddress("10.0.0.1", 40_001, "/run/spg99", false))),
                 new GenerationEvent.HandOverPrepared(4, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.HandedOver(4),
                 new GenerationEvent.Busy(4),
@@ -205,7 +211,19 @@ public class GenerationMessagesTest {
                 new GenerationEvent.Maintained(4),
                 new GenerationEvent.Checkpointed(4),
                 new GenerationEvent.Load(
-                        4, Duration.ofMillis(12), 1L << 33, 3, 4, true, Optional.of(Duration.ofMillis(1500))),
+                        4,
+                        Duration.ofMillis(12),
+                        1L << 33,
+                        3,
+                        4,
+                        true,
+                        Optional.of(Duration.ofMillis(1500)),
+                        Optional.empty(),
+                        false,
+                        Optional.empty(),
+                        0,
+                        Optional.empty(),
+                        Duration.ZERO),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),
                 new GenerationEvent.Logins(
@@ -215,7 +233,8 @@ public class GenerationMessagesTest {
                                 new GenerationEvent.Login("other", "SCRAM-SHA-256$4096:", Optional.of(4_102_444_800L))),
                         LoginScope.range("a", Optional.of("z")),
                         7,
-                        true),
+                        true,
+                        List.of()),
                 new GenerationEvent.Logged(
                         4, List.of(new LogLine(Instant.ofEpochMilli(1), "ERROR", "42P01", 12, "no such \"table\""))),
                 new GenerationEvent.Executed(4, List.of(new StatementFigures(-5, "SELECT $1", 3, 1.5, 1, 3, 0, 9))),
@@ -254,7 +273,7 @@ public class GenerationMessagesTest {
             assertArrayEquals(BASE.firstWal(), sent.base().firstWal());
             assertEquals(
                     spec,
-                    new GenerationSpec(
+                    generationSpec(
                             sent.databaseId(),
                             sent.databaseName(),
                             sent.roleName(),

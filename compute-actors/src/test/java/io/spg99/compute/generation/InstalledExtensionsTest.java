@@ -11,6 +11,7 @@ import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +50,8 @@ class InstalledExtensionsTest {
     }
 
     private PostgresBinaries open() throws IOException {
-        return InstalledPostgres.open(home, database.platform.directory("binaries"), database.platform.user());
+        return InstalledPostgres.open(
+                home, PostgresMajor.BUNDLED, database.platform.directory("binaries"), database.platform.user());
     }
 
     @AfterAll

@@ -151,7 +151,8 @@ class LoginSyncTest {
     void givenAnEnabledSubscription_whenAWriterStarts_thenItsWorkersWaitForTheFirstAnswer() throws Exception {
         String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'logical replication launcher'";
         try (ServerSocket source = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            generation.node.allowSources(new SourcePolicy(source.getLocalSocketAddress()::equals, any -> false));
+            generation.node.allowSources(new SourcePolicy(
+                    SourcePolicy.Purpose.SUBSCRIPTION, source.getLocalSocketAddress()::equals, any -> false));
             execute(
                     "CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=%d password=x' PUBLICATION p WITH (connect = false)"
                             .formatted(source.getLocalPort()));

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.generation.GenerationFixtures.generationSpec;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,22 +32,26 @@ class PlacementTest {
     private final TestProbe<GenerationSpec> here = kit.createTestProbe();
     private final List<TestProbe<GenerationHost.Begin>> others = new ArrayList<>();
     private final AtomicBoolean openHere = new AtomicBoolean(true);
-    private final Placement placement = new Placement(this::beginHere, new PeerNodes() {
-        @Override
-        public boolean takesGenerationsHere() {
-            return openHere.get();
-        }
+    private final Placement placement = new Placement(
+            this::beginHere,
+            new PeerNodes() {
+                @Override
+                public boolean takesGenerationsHere() {
+                    return openHere.get();
+                }
 
-        @Override
-        public boolean hasBuildHere(String build) {
-            return build.equals("here");
-        }
+                @Override
+                public boolean hasBuildHere(String build) {
+                    return build.equals("here");
+                }
 
-        @Override
-        public boolean hasBuild(Address node, String build) {
-            return build.equals("there");
-        }
-    });
+                @Override
+                public boolean hasBuild(Address node, String build) {
+                    return build.equals("there");
+                }
+            },
+            spec -> false,
+            node -> Optional.empty());
 
     @AfterEach
     void stop() {
@@ -298,7 +303,7 @@ class PlacementTest {
 
     private void beginOn(String image, int generation, OptionalInt writer, int failures) {
         GenerationSpec any = GenerationMessagesTest.spec("db", generation, writer, failures);
-        GenerationSpec spec = new GenerationSpec(
+        GenerationSpec spec = generationSpec(
                 "db",
                 "app",
                 "tnt_1",

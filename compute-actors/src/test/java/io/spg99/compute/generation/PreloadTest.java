@@ -12,6 +12,7 @@ import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.InstalledPostgres;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;
@@ -97,8 +98,8 @@ class PreloadTest {
                 Map.of("PATH", "/usr/bin:/bin"),
                 "",
                 HANG);
-        database.binaries =
-                InstalledPostgres.open(home, database.platform.directory("binaries"), database.platform.user());
+        database.binaries = InstalledPostgres.open(
+                home, PostgresMajor.BUNDLED, database.platform.directory("binaries"), database.platform.user());
         ComputeNode node = database.node();
 
         assertStartFails(node, 2, "absent", "the library absent is not installed");

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.generation.GenerationFixtures.generationSpec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -14,7 +15,7 @@ class ReplicaServerTest {
     /** Otherwise a database that is alone gives way to its own replica, and health names an ID that no database has. */
     @Test
     void aReplicaHasADirectoryOfItsOwn_butUsesTheResourcesOfItsDatabase() {
-        GenerationSpec writer = new GenerationSpec(
+        GenerationSpec writer = generationSpec(
                 ID,
                 "app",
                 "owner",

@@ -33,7 +33,7 @@ class StartQueueTest {
     }
 
     private StartQueue.Ticket join(StartQueue queue, String name) {
-        return queue.join(Instant.EPOCH, () -> called.add(name));
+        return queue.join("", Instant.EPOCH, () -> called.add(name));
     }
 
     @Test
@@ -68,8 +68,8 @@ class StartQueueTest {
     void givenOneThatWasWantedEarlier_whenItJoinsLater_thenItIsCalledFirst() {
         StartQueue queue = new StartQueue(1);
         StartQueue.Ticket starting = join(queue, "starting");
-        queue.join(Instant.ofEpochMilli(2), () -> called.add("second"));
-        StartQueue.Ticket first = queue.join(Instant.ofEpochMilli(1), () -> called.add("first"));
+        queue.join("", Instant.ofEpochMilli(2), () -> called.add("second"));
+        StartQueue.Ticket first = queue.join("", Instant.ofEpochMilli(1), () -> called.add("first"));
 
         starting.release();
         first.release();

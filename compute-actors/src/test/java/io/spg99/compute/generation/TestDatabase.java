@@ -130,7 +130,9 @@ final class TestDatabase {
                 logical,
                 WriteLimits.NONE,
                 locale,
-                libraries);
+                libraries,
+                false,
+                false);
     }
 
     record Serving(WriterAddress writer, Map<String, Duration> phases) {}

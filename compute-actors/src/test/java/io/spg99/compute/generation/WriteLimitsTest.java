@@ -684,8 +684,8 @@ class WriteLimitsTest {
         WriterAddress address = lagged.configured().writer();
         Path pace = lagging.run.resolve(lagging.id).resolve("2").resolve(PaceFile.NAME);
         // A byte takes ten seconds, so the rate is the lowest one.
-        Runnable progress = () -> lagged.actor.tell(
-                new GenerationCommand.SnapshotPublished(lagging.base.end(), Optional.of(new ReplayCost(0, 10))));
+        Runnable progress = () -> lagged.actor.tell(new GenerationCommand.SnapshotPublished(
+                lagging.base.end(), Optional.of(new ReplayCost(0, 10)), Optional.empty()));
         try (Connection small = lagging.connect(address);
                 Connection reader = lagging.connect(address);
                 Connection agent = AgentSession.open(address.socket().orElseThrow(), HANG)) {

@@ -70,7 +70,8 @@ class ReplicaPlacementTest {
                     return !drained.contains(node);
                 }
             },
-            writer -> Optional.of(WRITER.node()));
+            writer -> Optional.of(WRITER.node()),
+            node -> Optional.empty());
 
     @Test
     void givenOtherMachines_whenReplicasStart_thenTheySpreadOverThoseUnlessTheyFailThere() {

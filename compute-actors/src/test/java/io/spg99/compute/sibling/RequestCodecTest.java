@@ -55,8 +55,8 @@ class RequestCodecTest {
     @Test
     void givenIdsWithOneHashCode_whenTheyAreListed_thenTheirOidsDiffer() {
         List<Sibling> siblings = List.of(
-                new Sibling("Aa", "one", Optional.empty(), false, true, false, 1),
-                new Sibling("BB", "two", Optional.empty(), false, true, false, 2));
+                new Sibling("Aa", "one", Optional.empty(), false, true, false, 1, Optional.empty()),
+                new Sibling("BB", "two", Optional.empty(), false, true, false, 2, Optional.empty()));
 
         String[] fields = new String(RequestCodec.write(SiblingAnswer.of(siblings), "caller"), UTF_8).split("\0", -1);
 

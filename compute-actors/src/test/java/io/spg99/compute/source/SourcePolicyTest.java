@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 class SourcePolicyTest {
 
     private final SourcePolicy policy = new SourcePolicy(
-            address -> address.getAddress().getHostAddress().equals("127.0.0.1"), address -> address.getPort() == 6432);
+            Purpose.SUBSCRIPTION,
+            address -> address.getAddress().getHostAddress().equals("127.0.0.1"),
+            address -> address.getPort() == 6432);
 
     @Test
     void givenNamesAndLists_thenEachHostGetsOnlyItsAllowedAddresses() throws Exception {
@@ -46,7 +48,7 @@ class SourcePolicyTest {
 
     @Test
     void givenEveryAddressIsAllowed_thenTheWildcardIsStillRefused() {
-        SourcePolicy all = new SourcePolicy(address -> true, address -> false);
+        SourcePolicy all = new SourcePolicy(Purpose.SUBSCRIPTION, address -> true, address -> false);
         assertThrows(SourcePolicy.Refused.class, () -> all.resolve("0.0.0.0", "", ""));
         assertThrows(SourcePolicy.Refused.class, () -> all.resolve("::", "", ""));
         assertThrows(SourcePolicy.Refused.class, () -> SourcePolicy.NONE.resolve("127.0.0.1", "", ""));
@@ -94,7 +96,7 @@ class SourcePolicyTest {
 
     @Test
     void givenASubscription_thenTheOperatorMayAllowALinkLocalAddress() throws Exception {
-        SourcePolicy all = new SourcePolicy(address -> true, address -> false);
+        SourcePolicy all = new SourcePolicy(Purpose.SUBSCRIPTION, address -> true, address -> false);
         assertEquals(1, all.resolve("169.254.0.1", "", "").size());
     }
 

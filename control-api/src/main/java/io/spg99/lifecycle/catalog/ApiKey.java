@@ -45,47 +45,6 @@ public record ApiKey(
         permissions = Set.copyOf(permissions);
     }
 
-    /** A key without limits. */
-    public ApiKey(
-            String id,
-            String name,
-            Scope scope,
-            Optional<String> tenantId,
-            Optional<String> tenant,
-            Set<Permission> permissions,
-            Instant createdAt,
-            Optional<Instant> expiresAt,
-            Optional<Instant> lastUsedAt,
-            Optional<Parent> parent) {
-        this(
-                id,
-                name,
-                scope,
-                tenantId,
-                tenant,
-                permissions,
-                createdAt,
-                expiresAt,
-                lastUsedAt,
-                parent,
-                Optional.empty(),
-                Optional.empty());
-    }
-
-    /** A key that is not a branch key. */
-    public ApiKey(
-            String id,
-            String name,
-            Scope scope,
-            Optional<String> tenantId,
-            Optional<String> tenant,
-            Set<Permission> permissions,
-            Instant createdAt,
-            Optional<Instant> expiresAt,
-            Optional<Instant> lastUsedAt) {
-        this(id, name, scope, tenantId, tenant, permissions, createdAt, expiresAt, lastUsedAt, Optional.empty());
-    }
-
     public boolean isBranchKey() {
         return scope == Scope.BRANCHES;
     }

@@ -75,6 +75,9 @@ public final class ApiKeys {
                 EnumSet.allOf(Permission.class),
                 createdAt,
                 Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -85,17 +88,11 @@ public final class ApiKeys {
                 DELETE FROM catalog.api_key WHERE hash = ? AND EXISTS (SELECT FROM earlier)""", Secrets.hash(apiKey));
     }
 
-    /** @param tenant the one that it sees, with scope {@link Scope#TENANT}; empty with the others */
-    public CompletionStage<NewApiKey> create(
-            String name,
-            Scope scope,
-            Optional<Tenant> tenant,
-            Set<Permission> permissions,
-            Optional<Instant> expiresAt) {
-        return create(name, scope, tenant, permissions, expiresAt, Optional.empty());
-    }
-
-    /** A key with limits needs {@link Feature#LIMITED_KEYS}. */
+    /**
+     * A key with limits needs {@link Feature#LIMITED_KEYS}.
+     *
+     * @param tenant the one that it sees, with scope {@link Scope#TENANT}; empty with the others
+     */
     public CompletionStage<NewApiKey> create(
             String name,
             Scope scope,
@@ -110,11 +107,6 @@ public final class ApiKeys {
     }
 
     /** Creates a key for branches of {@code parent}. Its permissions apply only to those branches. */
-    public CompletionStage<NewApiKey> createBranchKey(
-            String name, Tenant tenant, DatabaseSpec parent, Optional<Instant> expiresAt) {
-        return createBranchKey(name, tenant, parent, expiresAt, Optional.empty());
-    }
-
     public CompletionStage<NewApiKey> createBranchKey(
             String name,
             Tenant tenant,

@@ -48,41 +48,6 @@ public record AuditEntry(
             changes = List.copyOf(changes);
         }
 
-        /** The entry of a caller who has not signed in. */
-        public Body(
-                Optional<String> keyId,
-                Optional<String> keyName,
-                String client,
-                Optional<String> address,
-                Optional<String> forwardedFor,
-                String action,
-                Optional<String> database,
-                Optional<String> target,
-                List<Field> fields,
-                List<Operation.Change> changes,
-                String result,
-                int status,
-                Optional<String> error) {
-            this(
-                    keyId,
-                    keyName,
-                    client,
-                    address,
-                    forwardedFor,
-                    action,
-                    database,
-                    target,
-                    fields,
-                    changes,
-                    result,
-                    status,
-                    error,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty());
-        }
-
         /** Returns the same entry with the person who has sent the request. */
         public Body by(Optional<Person> who) {
             return new Body(

@@ -69,19 +69,7 @@ public final class AuditRows {
             Optional<String> key,
             Optional<String> action,
             Optional<String> result,
-            Optional<String> person) {
-
-        public Filter(
-                Optional<Instant> since,
-                Optional<Instant> until,
-                Optional<String> tenant,
-                Optional<String> database,
-                Optional<String> key,
-                Optional<String> action,
-                Optional<String> result) {
-            this(since, until, tenant, database, key, action, result, Optional.empty());
-        }
-    }
+            Optional<String> person) {}
 
     private final Sql sql;
 

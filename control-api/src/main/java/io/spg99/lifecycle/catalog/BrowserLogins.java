@@ -85,11 +85,6 @@ public final class BrowserLogins {
         }
     }
 
-    /** The id of the key in a cookie that {@link #read} accepts. */
-    public Optional<String> keyOf(String cookie) {
-        return read(cookie).map(Session::keyId);
-    }
-
     private boolean isUnexpired(Session session) {
         return !session.expiresAt().isBefore(clock.instant());
     }

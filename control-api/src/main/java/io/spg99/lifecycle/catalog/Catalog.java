@@ -110,12 +110,6 @@ public final class Catalog implements AutoCloseable {
         return sql.transaction(connection -> version(connection) >= format.catalogVersion());
     }
 
-    /** @deprecated name the format; this asks about the one with patches */
-    @Deprecated
-    public CompletionStage<Boolean> wasUpgradedWithin(Duration time) {
-        return wasUpgradedWithin(Format.V9, time);
-    }
-
     /** Whether the upgrade to format 9 or 12 began less than that ago. A platform that was made with it has had none. */
     public CompletionStage<Boolean> wasUpgradedWithin(Format format, Duration time) {
         return sql.transaction(connection -> Migrations.wasUpgradedWithin(connection, format, time));

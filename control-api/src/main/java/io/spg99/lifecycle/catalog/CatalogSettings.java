@@ -21,30 +21,6 @@ public record CatalogSettings(
         Duration directoryCacheKnown,
         boolean inSystemDatabase) {
 
-    /** Describes a catalog on an external server. */
-    public CatalogSettings(
-            String jdbcUrl,
-            String user,
-            String password,
-            int poolSize,
-            Duration connectionTimeout,
-            int queueSize,
-            Duration directoryCacheTtl,
-            int directoryCacheSize,
-            Duration directoryCacheKnown) {
-        this(
-                jdbcUrl,
-                user,
-                password,
-                poolSize,
-                connectionTimeout,
-                queueSize,
-                directoryCacheTtl,
-                directoryCacheSize,
-                directoryCacheKnown,
-                false);
-    }
-
     /** Reads {@code spg99.lifecycle.catalog}. */
     public static CatalogSettings from(Config root, String jdbcUrl, String user, String password) {
         Config config = root.getConfig("spg99.lifecycle.catalog");
@@ -57,7 +33,8 @@ public record CatalogSettings(
                 config.getInt("queue-size"),
                 config.getDuration("directory-cache-ttl"),
                 config.getInt("directory-cache-size"),
-                config.getDuration("directory-cache-known"));
+                config.getDuration("directory-cache-known"),
+                false);
     }
 
     /** Returns the same settings for the system database, or for an external server. */

@@ -20,11 +20,6 @@ public record DatabaseRow(
         boolean deleting,
         boolean hidden) {
 
-    public DatabaseRow(
-            DatabaseSpec spec, String state, Optional<DatabaseView> view, Instant createdAt, boolean deleting) {
-        this(spec, state, view, createdAt, deleting, false);
-    }
-
     /** Returns the time of the deletion that the last view has. A row that is not hidden has it until its actor is undeleted. */
     public Optional<Instant> deletedAt() {
         return view.flatMap(last -> last.history().deletedAt());

@@ -92,19 +92,12 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     /**
-     * Enters a database that is about to be created. Fails with {@link CatalogConflict} if the name is taken or the tenant
-     * is gone or going. A branch gets its password, and {@link Catalog#refuseOlderPrograms} applies from then on.
+     * Enters a database that is about to be created. Fails with {@link CatalogConflict} if the name is taken or the
+     * tenant is gone or going. A branch gets its password, and {@link Catalog#refuseOlderPrograms} applies from then
+     * on.
+     *
+     * @param importSource if present, the database has the mark of an unfinished import from its first moment
      */
-    public CompletionStage<Done> add(DatabaseSpec spec) {
-        return add(spec, List.of());
-    }
-
-    /** The same for a database that allows only these client addresses from its first moment. */
-    public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses) {
-        return add(spec, allowedAddresses, Optional.empty());
-    }
-
-    /** @param importSource if present, the database has the mark of an unfinished import from its first moment */
     public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses, Optional<String> importSource) {
         return insert(spec, allowedAddresses, connection -> {
             if (importSource.isPresent()) {
@@ -124,12 +117,6 @@ public final class DatabaseRows implements DatabaseCatalog {
                 KeyBranches.add(connection, spec.databaseId(), creator);
             }
         });
-    }
-
-    /** Enters a database that a statement or a login creates. If it is a branch, it gets no password of its own. */
-    public CompletionStage<Done> addForSql(
-            DatabaseSpec spec, List<String> allowedAddresses, SiblingRows.Attributes attributes) {
-        return addForSql(spec, allowedAddresses, attributes, NewRoles.NONE).thenApply(roles -> Done.getInstance());
     }
 
     /** The same with shared roles. Returns the names of those that the statement should mention. */
@@ -215,22 +202,12 @@ public final class DatabaseRows implements DatabaseCatalog {
         return logins.expiredEverywhere();
     }
 
-    /** Oldest first. */
-    public CompletionStage<Page<DatabaseRow>> list(String tenantId, Optional<Lifecycle> state, int limit, long offset) {
-        return list(tenantId, state, Optional.empty(), limit, offset);
-    }
-
     /**
      * Oldest first.
      *
      * @param parent lists only the branches whose parent has this id or had this name
+     * @param branchKey lists only the branches that belong to this key
      */
-    public CompletionStage<Page<DatabaseRow>> list(
-            String tenantId, Optional<Lifecycle> state, Optional<String> parent, int limit, long offset) {
-        return list(tenantId, state, parent, Optional.empty(), limit, offset);
-    }
-
-    /** @param branchKey lists only the branches that belong to this key */
     public CompletionStage<Page<DatabaseRow>> list(
             String tenantId,
             Optional<Lifecycle> state,

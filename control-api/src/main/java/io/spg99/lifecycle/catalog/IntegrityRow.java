@@ -21,16 +21,4 @@ public record IntegrityRow(
         Optional<Mode> checkedBy,
         Optional<IntegrityReport> report,
         Optional<String> error,
-        Optional<String> operationId) {
-
-    /** The request, if there is one, has no record. */
-    public IntegrityRow(
-            TimelineOwner database,
-            Optional<Mode> requested,
-            Optional<Instant> checkedAt,
-            Optional<Mode> checkedBy,
-            Optional<IntegrityReport> report,
-            Optional<String> error) {
-        this(database, requested, checkedAt, checkedBy, report, error, Optional.empty());
-    }
-}
+        Optional<String> operationId) {}

@@ -162,6 +162,7 @@ public final class IntegrityRows {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty()));
     }
 

@@ -144,7 +144,7 @@ public final class MeterRows implements MeterStore {
         });
     }
 
-    @Override
+    /** To be done every minute: notes how much is stored, forgets what is old, looks at the plan's limits. */
     public CompletionStage<Done> tidy() {
         Instant now = clock.instant();
         return sql.change(connection -> {

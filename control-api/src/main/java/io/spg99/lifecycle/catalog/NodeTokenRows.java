@@ -65,7 +65,8 @@ record NodeTokenRows(Sql sql, Clock clock) implements NodeTokens {
         Queries.Reader<Terms> reader = row -> new Terms(
                 Set.of((String[]) row.getArray(1).getArray()),
                 row.getTimestamp(2).toInstant(),
-                Optional.ofNullable(row.getTimestamp(3)).map(Timestamp::toInstant));
+                Optional.ofNullable(row.getTimestamp(3)).map(Timestamp::toInstant),
+                Optional.empty());
         return first(connection, select, reader, Secrets.hash(token))
                 .map(terms -> terms.verdict(roles, clock.instant()))
                 .orElseGet(Verdict.Unknown::new);

@@ -37,14 +37,6 @@ public interface NodeTokens {
             roles = Set.copyOf(roles);
         }
 
-        public Terms(Set<String> roles, Instant expiresAt, Optional<Instant> usedAt) {
-            this(roles, expiresAt, usedAt, Optional.empty());
-        }
-
-        public Terms(Set<String> roles, Instant expiresAt) {
-            this(roles, expiresAt, Optional.empty());
-        }
-
         Verdict verdict(Set<String> wanted, Instant now) {
             if (usedAt.isPresent()) {
                 return new Verdict.Used(usedAt.get());

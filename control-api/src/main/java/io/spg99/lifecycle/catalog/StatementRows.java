@@ -91,11 +91,6 @@ public final class StatementRows {
         });
     }
 
-    /** Returns the totals of all statements, those that took most time first. */
-    public CompletionStage<List<Row>> list(String databaseId, int limit) {
-        return totals(databaseId, true, limit);
-    }
-
     /** @param ofPlatform whether to include the platform's own statements */
     public CompletionStage<List<Row>> totals(String databaseId, boolean ofPlatform, int limit) {
         return sql.ofDatabase(databaseId)

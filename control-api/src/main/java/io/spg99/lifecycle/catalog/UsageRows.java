@@ -204,21 +204,7 @@ public final class UsageRows {
             long storedBytes,
             double storedByteHours,
             long historyBytes,
-            double historyByteHours) {
-
-        /** The usage of a database without history. */
-        public OfDatabase(
-                String id,
-                String tenant,
-                String name,
-                Optional<Instant> deletedAt,
-                double cuHours,
-                long egressBytes,
-                long storedBytes,
-                double storedByteHours) {
-            this(id, tenant, name, deletedAt, cuHours, egressBytes, storedBytes, storedByteHours, 0, 0);
-        }
-    }
+            double historyByteHours) {}
 
     public record OfTime(Instant since, double cuHours, long egressBytes) {}
 
@@ -256,7 +242,8 @@ public final class UsageRows {
         Map<String, OfDatabase> joined = new TreeMap<>();
         for (OfDatabase one : databases) {
             if (one.deletedAt().isPresent() && rehearsal.matcher(one.name()).matches()) {
-                OfDatabase none = new OfDatabase(REHEARSALS, one.tenant(), REHEARSALS, one.deletedAt(), 0, 0, 0, 0);
+                OfDatabase none =
+                        new OfDatabase(REHEARSALS, one.tenant(), REHEARSALS, one.deletedAt(), 0, 0, 0, 0, 0, 0);
                 joined.put(one.tenant(), sum(joined.getOrDefault(one.tenant(), none), one));
             } else {
                 rows.add(one);

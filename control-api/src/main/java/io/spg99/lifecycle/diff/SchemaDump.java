@@ -42,10 +42,6 @@ public record SchemaDump(SortedMap<Key, String> objects, PostgresMajor major) {
                 .thenComparing(Key::type);
     }
 
-    public SchemaDump(SortedMap<Key, String> objects) {
-        this(objects, PostgresMajor.BUNDLED);
-    }
-
     /** Returns the SQL of an object without what the other dump's version cannot have, or the empty string. */
     String comparable(Key key, SchemaDump other) {
         String sql = objects.getOrDefault(key, "");

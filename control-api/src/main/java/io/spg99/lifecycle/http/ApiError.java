@@ -105,10 +105,6 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.CONFLICT, "Conflict", message, Map.of());
     }
 
-    static ApiError limitExceeded(String message) {
-        return new ApiError(StatusCodes.CONFLICT, "LimitExceeded", message, Map.of());
-    }
-
     static ApiError operationDisabled(String what) {
         return new ApiError(
                 StatusCodes.CONFLICT,

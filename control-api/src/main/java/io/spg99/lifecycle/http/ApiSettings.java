@@ -2,11 +2,8 @@ package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.model.IdleTimeout;
-import io.spg99.lifecycle.model.LimitKind;
-import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.lifecycle.operation.PostgresVersions;
-import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.nio.file.Path;
@@ -42,81 +39,6 @@ public record ApiSettings(
         boolean operatorCertificate,
         Map<String, String> defaults,
         Optional<Path> localCa) {
-
-    public ApiSettings(
-            String host,
-            int port,
-            boolean lifecycleActions,
-            Duration idleTimeout,
-            Duration requestTimeout,
-            Optional<SSLContext> tls,
-            Optional<NodeSecret> nodeSecret,
-            boolean operatorCertificate,
-            Map<String, String> defaults) {
-        this(
-                host,
-                port,
-                lifecycleActions,
-                idleTimeout,
-                requestTimeout,
-                tls,
-                nodeSecret,
-                operatorCertificate,
-                defaults,
-                Optional.empty());
-    }
-
-    public ApiSettings(
-            String host,
-            int port,
-            boolean lifecycleActions,
-            Duration idleTimeout,
-            Duration requestTimeout,
-            Optional<SSLContext> tls,
-            Optional<NodeSecret> nodeSecret,
-            boolean operatorCertificate,
-            Limits limits) {
-        this(
-                host,
-                port,
-                lifecycleActions,
-                idleTimeout,
-                requestTimeout,
-                tls,
-                nodeSecret,
-                operatorCertificate,
-                Map.of(
-                        LimitKind.STORAGE.field(), LimitKind.STORAGE.format(limits),
-                        LimitKind.WAL_RATE.field(), LimitKind.WAL_RATE.format(limits)));
-    }
-
-    /** Without default limits. */
-    public ApiSettings(
-            String host,
-            int port,
-            boolean lifecycleActions,
-            Duration idleTimeout,
-            Duration requestTimeout,
-            Optional<SSLContext> tls,
-            Optional<NodeSecret> nodeSecret,
-            boolean operatorCertificate) {
-        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, operatorCertificate, Map.of());
-    }
-
-    public ApiSettings(
-            String host,
-            int port,
-            boolean lifecycleActions,
-            Duration idleTimeout,
-            Duration requestTimeout,
-            Optional<SSLContext> tls) {
-        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.empty(), false);
-    }
-
-    /** Plain HTTP. */
-    public ApiSettings(String host, int port, boolean lifecycleActions, Duration idleTimeout, Duration requestTimeout) {
-        this(host, port, lifecycleActions, idleTimeout, requestTimeout, Optional.empty());
-    }
 
     public ApiSettings withTls(SSLContext context) {
         return new ApiSettings(
@@ -165,13 +87,6 @@ public record ApiSettings(
                 Optional.of(file));
     }
 
-    /** Returns the limits of a new database. */
-    public Limits limits() {
-        return new Limits(
-                ByteLimit.SIZE.json(initialValue(DatabaseSetting.MAX_STORAGE_BYTES)),
-                ByteLimit.RATE.json(initialValue(DatabaseSetting.MAX_WAL_RATE)));
-    }
-
     /** Returns the value of a new database whose request does not name the setting. */
     String initialValue(DatabaseSetting setting) {
         return setting == DatabaseSetting.IDLE_TIMEOUT ? IdleTimeout.format(idleTimeout) : setting.valueIn(defaults);
@@ -215,6 +130,7 @@ public record ApiSettings(
                 Optional.empty(),
                 Optional.empty(),
                 false,
-                Map.copyOf(defaults));
+                Map.copyOf(defaults),
+                Optional.empty());
     }
 }

@@ -221,7 +221,11 @@ final class AuditedRequest implements Audit {
                                 changes,
                                 failed ? AuditEntry.FAILED : accepted ? AuditEntry.OK : AuditEntry.REFUSED,
                                 status,
-                                error)
+                                error,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty())
                         .by(person));
     }
 

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,30 +24,11 @@ public record ClusterFigures(
         @Nullable ClusterRoom room,
         @Nullable Boolean encrypted) {
 
-    public static final ClusterFigures NONE = new ClusterFigures(List.of(), List.of(), 0, 0);
+    public static final ClusterFigures NONE = new ClusterFigures(List.of(), List.of(), 0, 0, null, null, null);
 
     public ClusterFigures {
         nodes = List.copyOf(nodes);
         safekeepers = List.copyOf(safekeepers);
-    }
-
-    /** The figures of a platform whose nodes report no size. */
-    public ClusterFigures(
-            List<NodeFigures> nodes,
-            List<SafekeeperFigures> safekeepers,
-            long snapshotLagBytes,
-            double archiveLagSeconds,
-            @Nullable Long backupCopyAgeSeconds) {
-        this(nodes, safekeepers, snapshotLagBytes, archiveLagSeconds, backupCopyAgeSeconds, null, null);
-    }
-
-    /** The figures of a platform without a copy of its bucket. */
-    public ClusterFigures(
-            List<NodeFigures> nodes,
-            List<SafekeeperFigures> safekeepers,
-            long snapshotLagBytes,
-            double archiveLagSeconds) {
-        this(nodes, safekeepers, snapshotLagBytes, archiveLagSeconds, null);
     }
 
     /**
@@ -69,33 +49,7 @@ public record ClusterFigures(
             @Nullable String objectStorage,
             List<DiskFigures> disks,
             List<CertificateFigures> certificates,
-            @Nullable Integer landlockAbi) {
-        /** Without the Landlock ABI. */
-        public NodeFigures(
-                String name,
-                Instant reportedAt,
-                int cpus,
-                double cpuLoad,
-                long memoryBytes,
-                long memoryUsedBytes,
-                int databases,
-                @Nullable String objectStorage,
-                List<DiskFigures> disks,
-                List<CertificateFigures> certificates) {
-            this(
-                    name,
-                    reportedAt,
-                    cpus,
-                    cpuLoad,
-                    memoryBytes,
-                    memoryUsedBytes,
-                    databases,
-                    objectStorage,
-                    disks,
-                    certificates,
-                    null);
-        }
-    }
+            @Nullable Integer landlockAbi) {}
 
     @JsonNaming(SnakeCaseStrategy.class)
     public record DiskFigures(String name, long totalBytes, long freeBytes) {}
@@ -113,11 +67,5 @@ public record ClusterFigures(
             @Nullable String node,
             boolean reachable,
             @Nullable Long lagBytes,
-            int group) {
-
-        /** A Safekeeper of the first group. */
-        public SafekeeperFigures(String id, @Nullable String node, boolean reachable, @Nullable Long lagBytes) {
-            this(id, node, reachable, lagBytes, SafekeeperGroup.FIRST.number());
-        }
-    }
+            int group) {}
 }

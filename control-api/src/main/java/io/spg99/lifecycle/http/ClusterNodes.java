@@ -66,10 +66,6 @@ public interface ClusterNodes {
         public Changed {
             warnings = List.copyOf(warnings);
         }
-
-        public Changed(ClusterNode node) {
-            this(node, List.of());
-        }
     }
 
     record NoSuchNode() implements Outcome {}
@@ -146,35 +142,6 @@ public interface ClusterNodes {
             roles = List.copyOf(roles);
         }
 
-        /** A node that does not report its size. */
-        public ClusterNode(
-                String name,
-                String address,
-                List<String> roles,
-                String version,
-                String state,
-                Instant since,
-                boolean drained,
-                @Nullable Integer databases,
-                @Nullable String zone,
-                @Nullable String drainObstacle) {
-            this(name, address, roles, version, state, since, drained, databases, zone, drainObstacle, null);
-        }
-
-        /** A node without an obstacle to its drain. */
-        public ClusterNode(
-                String name,
-                String address,
-                List<String> roles,
-                String version,
-                String state,
-                Instant since,
-                boolean drained,
-                @Nullable Integer databases,
-                @Nullable String zone) {
-            this(name, address, roles, version, state, since, drained, databases, zone, null);
-        }
-
         public ClusterNode withDrainObstacle(@Nullable String obstacle) {
             return new ClusterNode(
                     name, address, roles, version, state, since, drained, databases, zone, obstacle, room);
@@ -183,24 +150,6 @@ public interface ClusterNodes {
         public ClusterNode withRoom(@Nullable NodeRoom reported) {
             return new ClusterNode(
                     name, address, roles, version, state, since, drained, databases, zone, drainObstacle, reported);
-        }
-
-        /** A node without a zone. */
-        public ClusterNode(
-                String name,
-                String address,
-                List<String> roles,
-                String version,
-                String state,
-                Instant since,
-                boolean drained,
-                @Nullable Integer databases) {
-            this(name, address, roles, version, state, since, drained, databases, null);
-        }
-
-        /** A node that is not drained, and has always been in this state. */
-        public ClusterNode(String name, String address, List<String> roles, String version, String state) {
-            this(name, address, roles, version, state, Instant.EPOCH, false, null);
         }
     }
 }

@@ -52,12 +52,7 @@ public interface Health {
             Instant since,
 
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-            String cause) {
-
-        public Problem(Kind kind, @Nullable String node, String message, String fix, Instant since) {
-            this(kind, node, message, fix, since, null);
-        }
-    }
+            String cause) {}
 
     enum Kind {
         MEMBER,

@@ -182,10 +182,20 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                 Optional.empty(),
                 Optional.of(name),
                 "node secret",
-                "api");
+                "api",
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
         return services.catalog()
                 .apiKeys()
-                .create(name, Scope.GLOBAL, Optional.empty(), Set.of(Permission.values()), Optional.empty())
+                .create(
+                        name,
+                        Scope.GLOBAL,
+                        Optional.empty(),
+                        Set.of(Permission.values()),
+                        Optional.empty(),
+                        Optional.empty())
                 .thenCompose(made -> services.catalog().events().add(event).thenApply(done -> created(made)));
     }
 

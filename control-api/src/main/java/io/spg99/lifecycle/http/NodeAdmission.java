@@ -60,14 +60,7 @@ public interface NodeAdmission {
             Map<String, String> certificates,
             String systemTimeline,
             Optional<Keys> control,
-            int recovery) {
-
-        /** Of a platform that was never recovered. */
-        public Papers(
-                String caCertificate, Map<String, String> certificates, String systemTimeline, Optional<Keys> control) {
-            this(caCertificate, certificates, systemTimeline, control, 0);
-        }
-    }
+            int recovery) {}
 
     /**
      * What the platform is.

@@ -36,7 +36,11 @@ record StatementLog(AuditRecorder audit, OperationLog events) {
                                 Optional.of(statement.tenant().name()),
                                 database(statement),
                                 statement.actor(),
-                                "api"));
+                                "api",
+                                List.of(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                List.of()));
                         return audit.store(entry(statement, Optional.empty()), false)
                                 .thenApply(stored -> result);
                     }
@@ -85,7 +89,11 @@ record StatementLog(AuditRecorder audit, OperationLog events) {
                         List.of(),
                         result,
                         status,
-                        error.map(ApiError::error)));
+                        error.map(ApiError::error),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
     }
 
     /** A name that no database can have is not recorded, because it may be a pasted secret. */

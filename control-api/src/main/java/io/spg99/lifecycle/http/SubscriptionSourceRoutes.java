@@ -26,7 +26,7 @@ final class SubscriptionSourceRoutes {
 
     SubscriptionSourceRoutes(Config config) {
         AddressRanges allowed = AddressRanges.parse(config.getStringList(SourcePolicy.SETTING));
-        this.policy = new SourcePolicy(allowed::contains, address -> false);
+        this.policy = new SourcePolicy(SourcePolicy.Purpose.SUBSCRIPTION, allowed::contains, address -> false);
     }
 
     List<Route> routes() {

@@ -64,7 +64,14 @@ record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
             return applied.begun().isPresent()
                     ? answers.of(request.sight(), StatusCodes.ACCEPTED, applied, Map.of())
                     : completedStage(unchanged(new UpgradeReport(
-                            version, version, applied.view().history().postgresBuild(), List.of(), List.of())));
+                            version,
+                            version,
+                            applied.view().history().postgresBuild(),
+                            List.of(),
+                            List.of(),
+                            List.of(),
+                            Optional.empty(),
+                            Optional.empty())));
         });
     }
 

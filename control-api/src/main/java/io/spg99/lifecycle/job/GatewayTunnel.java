@@ -56,8 +56,8 @@ public final class GatewayTunnel implements AutoCloseable {
         Map<String, String> settings = login.with(SETTINGS).settings();
         this.binding = Tcp.get(system)
                 .bind(HOST, 0)
-                .to(Sink.foreach(client ->
-                        client.handleWith(gateway.tunnel(settings).via(connections.<ByteString>flow()), system)))
+                .to(Sink.foreach(client -> client.handleWith(
+                        gateway.tunnel(settings, holder -> true).via(connections.<ByteString>flow()), system)))
                 .run(system)
                 .toCompletableFuture()
                 .join();

@@ -32,11 +32,6 @@ public final class Jobs {
         this.threadName = threadName;
     }
 
-    /** Like the other method, for a job that names no database. */
-    public <T> Optional<CompletableFuture<T>> submit(String tenant, Callable<T> job) {
-        return submit(new Holder(tenant, ""), job);
-    }
-
     /**
      * Returns empty if too many jobs wait. A caller that completes the result, for example by a timeout, interrupts
      * the job.

@@ -86,7 +86,9 @@ public final class TemporaryBranches {
                                 of.roleName(),
                                 size,
                                 secrets.id(),
-                                tunables)
+                                tunables,
+                                Optional.empty(),
+                                Optional.empty())
                         .withFrom(new Copy(moment, false)));
     }
 
@@ -123,7 +125,10 @@ public final class TemporaryBranches {
         /** An interrupt does not end this wait, so that the deletion cannot overtake the new row. */
         private void add(DatabaseSpec expiring, List<String> allowed) {
             try {
-                catalog.databases().add(expiring, allowed).toCompletableFuture().join();
+                catalog.databases()
+                        .add(expiring, allowed, Optional.empty())
+                        .toCompletableFuture()
+                        .join();
             } catch (CompletionException e) {
                 throw e.getCause() instanceof CatalogLimit limit
                         ? new CatalogLimit("this needs room for a temporary branch, but " + limit.getMessage())

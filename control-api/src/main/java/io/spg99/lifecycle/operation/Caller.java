@@ -18,10 +18,6 @@ public sealed interface Caller {
         return this instanceof Key holder ? Optional.of(holder.key()) : Optional.empty();
     }
 
-    default Optional<ApiKey> branchKey() {
-        return apiKey().filter(ApiKey::isBranchKey);
-    }
-
     /** @param address the client's, which a database's allowed addresses must admit */
     record Key(ApiKey key, Optional<InetAddress> address, Audit audit) implements Caller {}
 

@@ -27,16 +27,7 @@ public sealed interface Change {
             Optional<Build> build,
             Optional<List<String>> tags,
             Optional<PostgresMajor> version)
-            implements Change {
-
-        public Settings(
-                Target target,
-                Map<DatabaseSetting, String> values,
-                Optional<Build> build,
-                Optional<List<String>> tags) {
-            this(target, values, build, tags, Optional.empty());
-        }
-    }
+            implements Change {}
 
     /** @param alone whether the request names nothing else */
     record Build(String name, boolean alone, Optional<Duration> maxPause, boolean dropsSlots) {}

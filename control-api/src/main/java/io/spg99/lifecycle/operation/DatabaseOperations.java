@@ -105,12 +105,6 @@ public final class DatabaseOperations {
         return run(caller, () -> new UpgradeDatabase(services, caller, request).check(trialId));
     }
 
-    /** @deprecated these steps check no rights and record nothing; use the operations */
-    @Deprecated
-    public UncheckedSteps steps() {
-        return new UncheckedSteps(services);
-    }
-
     public RoleSharing roles() {
         return services.sharing();
     }

@@ -28,10 +28,6 @@ public record From(
     public static final String DATABASE = "from.database";
     public static final String AT = "from.at";
 
-    public From(Optional<String> database, Moment moment, boolean keepPasswords, Optional<Preparation> preparation) {
-        this(database, moment, keepPasswords, preparation, true);
-    }
-
     /** Adds the script that the parent requires. It runs before anything that the request asks for. */
     From demanding(String script) {
         Preparation demand = new Preparation(Optional.of(script), false, Optional.empty());

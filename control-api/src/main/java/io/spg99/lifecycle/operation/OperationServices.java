@@ -71,38 +71,6 @@ public record OperationServices(
     /** A statement in another database waits for a wake and for locks, each of which has a shorter limit. */
     private static final int STATEMENT_LIMIT_MINUTES = 3;
 
-    /** @deprecated Without the clients, only the tenant's user can drop or rename a database by SQL. */
-    @Deprecated
-    public OperationServices(
-            Catalog catalog,
-            Databases databases,
-            Histories histories,
-            Secrets secrets,
-            Placement placement,
-            OwnerSessions ownerSessions,
-            RoleServers roleServers,
-            Function<Format, List<String>> membersWithout,
-            BooleanSupplier onlyNode,
-            Function<DatabaseSetting, String> initialValue,
-            KeptLimit keptLimit,
-            Duration requestTimeout) {
-        this(
-                catalog,
-                databases,
-                histories,
-                secrets,
-                placement,
-                ownerSessions,
-                roleServers,
-                membersWithout,
-                onlyNode,
-                initialValue,
-                keptLimit,
-                requestTimeout,
-                DatabaseClients.UNKNOWN,
-                PostgresVersions.ONLY_BUNDLED);
-    }
-
     OtherSessions otherSessions() {
         return new OtherSessions(this);
     }

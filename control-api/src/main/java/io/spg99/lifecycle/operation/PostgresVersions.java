@@ -3,7 +3,6 @@ package io.spg99.lifecycle.operation;
 import com.typesafe.config.Config;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -20,14 +19,6 @@ public record PostgresVersions(
 
     /** Follows the name of the setting. */
     public static final String RULE = "(or SPG99_DEFAULT_POSTGRES_VERSION) must be " + PostgresMajor.alternatives();
-
-    static final PostgresVersions ONLY_BUNDLED = new PostgresVersions(
-            PostgresMajor.BUNDLED, () -> CompletableFuture.completedStage(new InstalledBuilds(List.of())));
-
-    /** No database may preload a library. */
-    public PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage<InstalledBuilds>> installed) {
-        this(byDefault, installed, List.of());
-    }
 
     /** @throws IllegalArgumentException if the operator's default is no known version */
     public static PostgresMajor defaultIn(Config config) {

@@ -94,16 +94,6 @@ public final class RoleSharing {
                 });
     }
 
-    /**
-     * Makes a role that a database has only received its own. The database must be awake.
-     *
-     * @deprecated the database's agent does this after the commit of {@code CREATE ROLE}
-     */
-    @Deprecated
-    public CompletionStage<Void> keep(String databaseId, String role) {
-        return sync(databaseId, new SharedRoles.Request(List.of(), List.of(role)));
-    }
-
     /** Shares a database's own role if it has {@code CREATEDB}, which only that database knows. Wakes it. */
     public CompletionStage<Optional<SharedRole>> publishIfCreatesDatabases(Entry home, String role) {
         return services.inDatabase(

@@ -40,7 +40,16 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
         /** Describes an empty database with these settings and new IDs. */
         DatabaseSpec spec(Secrets secrets, Tenant tenant, String name) {
             return new DatabaseSpec(
-                    secrets.id(), name, tenant.id(), tenant.name(), tenant.pgUser(), size, secrets.id(), tunables);
+                    secrets.id(),
+                    name,
+                    tenant.id(),
+                    tenant.name(),
+                    tenant.pgUser(),
+                    size,
+                    secrets.id(),
+                    tunables,
+                    Optional.empty(),
+                    Optional.empty());
         }
     }
 

@@ -68,7 +68,10 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
                         Preflight.obstacles(Action.UPGRADE, facts).stream()
                                 .map(Obstacle::message)
                                 .toList(),
-                        Preflight.check(Action.UPGRADE, others).losses())
+                        Preflight.check(Action.UPGRADE, others).losses(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty())
                 .affecting(effects);
     }
 

@@ -30,24 +30,6 @@ public record UpgradeReport(
 
     public static final String TRIAL_ID = "trial_id";
 
-    /** The check has made no trial, and has found no affected object. */
-    public UpgradeReport(
-            int fromVersion,
-            int postgresVersion,
-            Optional<String> postgresBuild,
-            List<String> obstacles,
-            List<Loss> losses) {
-        this(
-                fromVersion,
-                postgresVersion,
-                postgresBuild,
-                obstacles,
-                losses,
-                List.of(),
-                Optional.empty(),
-                Optional.empty());
-    }
-
     /** Adds the kinds of effects that the report lacks. */
     UpgradeReport affecting(List<BuildEffect> effects) {
         Stream<Loss> more = effects.stream()

@@ -39,7 +39,8 @@ final class StandardDatabases {
                         !name.equals(SiblingRows.POSTGRES),
                         mayLogIn && SiblingRows.MAINTENANCE.contains(name),
                         false,
-                        0));
+                        0,
+                        Optional.empty()));
         return Stream.concat(page.stream(), missing)
                 .sorted(Comparator.comparing(Sibling::name))
                 .limit(SiblingStatements.PAGE)

@@ -52,14 +52,10 @@ public final class CsvImport implements Transfer {
                 .filter(names -> names.stream().noneMatch(name -> name.isEmpty() || name.indexOf(0) >= 0));
     }
 
-    /** @param types one of {@link #TYPES} for each column if the table is to be created, else none */
-    public static SqlWork work(Optional<String> schema, String table, List<String> columns, List<String> types) {
-        return work(schema, table, columns, types, Optional.empty());
-    }
-
     /**
-     * @param label matches {@link #LABEL} and begins the statement as a comment, so that its sender can cancel it. While COPY
-     *     waits, the rest of the file is not read, and so the end of the sender's connection is not noticed.
+     * @param types one of {@link #TYPES} for each column if the table is to be created, else none
+     * @param label matches {@link #LABEL} and begins the statement as a comment, so that its sender can cancel it.
+     *     While COPY waits, the rest of the file is not read, and so the end of the sender's connection is not noticed.
      */
     public static SqlWork work(
             Optional<String> schema, String table, List<String> columns, List<String> types, Optional<String> label) {

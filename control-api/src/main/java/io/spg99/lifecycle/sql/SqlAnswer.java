@@ -86,7 +86,7 @@ final class SqlAnswer {
 
     SqlOutcome succeeded() {
         return new SqlOutcome.Answered(
-                form.isList() ? list(ByteString.fromString("null")) : labelled().getFirst());
+                form.isList() ? list(ByteString.fromString("null")) : labelled().getFirst(), Optional.empty());
     }
 
     /** A script that has results is answered with them, whatever ended it: its client must learn what was done. */

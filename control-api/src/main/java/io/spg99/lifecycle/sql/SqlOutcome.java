@@ -10,11 +10,7 @@ import org.apache.pekko.util.ByteString;
 public sealed interface SqlOutcome {
 
     /** @param scriptError the SQLSTATE of the error that ended a script, whose answer contains that error */
-    record Answered(ByteString json, Optional<String> scriptError) implements SqlOutcome {
-        public Answered(ByteString json) {
-            this(json, Optional.empty());
-        }
-    }
+    record Answered(ByteString json, Optional<String> scriptError) implements SqlOutcome {}
 
     /** PostgreSQL's error, or the Gateway's in its place: by the names of node-postgres, the most important first. */
     record Failed(Map<String, String> error) implements SqlOutcome {

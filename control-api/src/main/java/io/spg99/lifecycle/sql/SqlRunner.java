@@ -49,13 +49,8 @@ public final class SqlRunner {
 
     /**
      * @param address the Gateway's {@code host:port}
-     * @param ca      who vouches for it, in PEM
+     * @param ca is asked for each new connection
      */
-    public SqlRunner(ActorSystem<?> system, SqlSettings settings, Supplier<String> address, String ca) {
-        this(system, settings, address, () -> ca);
-    }
-
-    /** @param ca is asked for each new connection */
     public SqlRunner(ActorSystem<?> system, SqlSettings settings, Supplier<String> address, Supplier<String> ca) {
         this.system = system;
         this.materializer = SystemMaterializer.get(system).materializer();
@@ -73,17 +68,12 @@ public final class SqlRunner {
         return settings;
     }
 
-    /** What comes through a WebSocket, in the protocol of PostgreSQL, goes on to the Gateway. */
-    public Flow<ByteString, ByteString, ?> tunnel() {
-        return tunnel(Map.of());
-    }
-
-    /** @param added entries that are added to the client's startup packet */
-    public Flow<ByteString, ByteString, ?> tunnel(Map<String, String> added) {
-        return tunnel(added, holder -> true);
-    }
-
-    /** @param hasRoom is asked once the client has named its user and its database */
+    /**
+     * What comes through a WebSocket, in the protocol of PostgreSQL, goes on to the Gateway.
+     *
+     * @param added entries that are added to the client's startup packet
+     * @param hasRoom is asked once the client has named its user and its database
+     */
     public Flow<ByteString, ByteString, ?> tunnel(Map<String, String> added, Predicate<Shares.Holder> hasRoom) {
         return TunnelLogin.flow(gateway.connection(), added, hasRoom, wrongInTunnels);
     }
@@ -137,27 +127,6 @@ public final class SqlRunner {
             SqlExchange exchange = start(upload.request(), slot, load, abandoned);
             return load.feed(exchange.outcome(), exchange::stop, materializer);
         });
-    }
-
-    /** Counts all of the user's databases as one. Use the method that takes a {@link SqlLogin}. */
-    @Deprecated
-    public CompletionStage<SqlOutcome> run(
-            String user,
-            long requestBytes,
-            Supplier<CompletionStage<SqlRequest>> reader,
-            CompletionStage<?> abandoned) {
-        return run(inAnyDatabase(user), requestBytes, reader, abandoned);
-    }
-
-    /** Counts all of the user's databases as one. Use the method that takes a {@link SqlLogin}. */
-    @Deprecated
-    public CompletionStage<SqlOutcome> load(
-            String user, Supplier<CompletionStage<Upload>> reader, CompletionStage<?> abandoned) {
-        return load(inAnyDatabase(user), reader, abandoned);
-    }
-
-    private static SqlLogin inAnyDatabase(String user) {
-        return new SqlLogin(user, "", "", Map.of());
     }
 
     /** @param begin must see to it that the slot is closed */

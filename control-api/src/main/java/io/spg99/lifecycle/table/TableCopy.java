@@ -54,18 +54,9 @@ public final class TableCopy {
                 : old.name().unusedWith(target, "_restored");
     }
 
-    /** Blocks. It changes the branch, which must be a temporary one. */
-    public static TableRestore.Result run(GatewayTunnel tunnel, String branch, String database, Request request)
-            throws SQLException {
-        return run(tunnel, branch, database, request, () -> {});
-    }
-
-    public static TableRestore.Result run(
-            GatewayTunnel tunnel, String branch, String database, Request request, Runnable begun) throws SQLException {
-        return run(tunnel, branch, database, request, begun, () -> {});
-    }
-
     /**
+     * Blocks. It changes the branch, which must be a temporary one.
+     *
      * @param begun runs once the transaction has begun, and may refuse the copy with an exception
      * @param complete does the same just before the commit
      */

@@ -71,7 +71,11 @@ class AuditQueueTest {
                         List.of(),
                         result,
                         200,
-                        none));
+                        none,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
     }
 
     private static AuditEntry change(int address) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -48,7 +49,7 @@ class CatalogAwayTest {
     void start() throws IOException, SQLException {
         URI url = URI.create(TestPostgres.freshDatabase().substring("jdbc:".length()));
         door = new Door(url.getPort());
-        CatalogSettings settings = new CatalogSettings(
+        CatalogSettings settings = catalogSettings(
                 "jdbc:postgresql://127.0.0.1:" + door.port() + url.getPath(),
                 "postgres",
                 "",

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -15,6 +18,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.job.JobObstacle;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
@@ -91,7 +95,7 @@ class CatalogTest {
     }
 
     private CatalogSettings settings(Duration ttl) {
-        return new CatalogSettings(url, "postgres", "", 3, HANG, 100, ttl, 10, Duration.ofHours(1));
+        return catalogSettings(url, "postgres", "", 3, HANG, 100, ttl, 10, Duration.ofHours(1));
     }
 
     private Catalog open() {
@@ -143,7 +147,7 @@ class CatalogTest {
     @Test
     void givenATableRestore_whenItsNodeFallsSilent_thenItIsInterruptedUntilAnOutcomeArrives() {
         DatabaseSpec app = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(app));
+        get(addDatabase(catalog.databases(), app));
         TableRestoreRows rows = catalog.tableRestores();
         TableRestore begun = TableRestore.begun("r1", "orders", "app_table_1");
         get(rows.write(app.databaseId(), begun));
@@ -169,7 +173,7 @@ class CatalogTest {
     @Test
     void givenWorkThatAnEarlierReleaseHasStored_thenItIsShownAndItsLapsedClaimIsTakenOver() throws SQLException {
         DatabaseSpec app = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(app));
+        get(addDatabase(catalog.databases(), app));
         TableRestore begun = TableRestore.begun("r1", "orders", "app_table_1");
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             Queries.update(
@@ -195,7 +199,7 @@ class CatalogTest {
 
     private DatabaseSpec spec(Tenant tenant, String name) {
         Secrets secrets = new Secrets(RANDOM);
-        return new DatabaseSpec(
+        return databaseSpec(
                 secrets.id(),
                 name,
                 tenant.id(),
@@ -253,11 +257,12 @@ class CatalogTest {
         List<String> ids = new ArrayList<>();
         for (Tenant tenant : tenants) {
             DatabaseSpec spec = spec(tenant, "app");
-            get(catalog.databases().add(spec));
+            get(addDatabase(catalog.databases(), spec));
             ids.add(spec.databaseId());
             get(catalog.databases()
                     .logins(
                             spec.databaseId(),
+                            LoginScope.ALL,
                             List.of(
                                     login("reader", "of " + tenant.name()),
                                     // A name that is not for them to have.
@@ -280,10 +285,13 @@ class CatalogTest {
         assertTrue(first.isOwner() && first.verifier().startsWith("SCRAM-SHA-256$"));
         assertEquals(ids.getFirst(), idOfApp(first));
 
-        get(catalog.databases().logins(ids.getFirst(), List.of(login("reader", "new"))));
+        get(catalog.databases().logins(ids.getFirst(), LoginScope.ALL, List.of(login("reader", "new"))));
         assertEquals("new", get(directory.find("reader", "app")).orElseThrow().verifier());
         get(catalog.databases()
-                .logins(ids.getFirst(), List.of(new GenerationEvent.Login("reader", "new", Optional.of(1L)))));
+                .logins(
+                        ids.getFirst(),
+                        LoginScope.ALL,
+                        List.of(new GenerationEvent.Login("reader", "new", Optional.of(1L)))));
         assertEquals(
                 "of second", get(directory.find("reader", "app")).orElseThrow().verifier(), "the other's has ended");
         get(catalog.databases().remove(ids.get(1)));
@@ -293,11 +301,14 @@ class CatalogTest {
     @Test
     void givenLoginsOfAScope_whenSaved_thenThoseOutsideItStay() {
         DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         List<String> roles = List.of("B", "a", "b", "c", "é");
         String id = spec.databaseId();
         get(catalog.databases()
-                .logins(id, roles.stream().map(role -> login(role, "1")).toList()));
+                .logins(
+                        id,
+                        LoginScope.ALL,
+                        roles.stream().map(role -> login(role, "1")).toList()));
 
         get(catalog.databases().logins(id, LoginScope.range("B", Optional.of("b")), List.of(login("a", "2"))));
         assertEquals(List.of("1", "2", "-", "1", "1"), verifiers(roles));
@@ -310,13 +321,14 @@ class CatalogTest {
     @Test
     void givenPasswordsThatHaveChangedDuringAReset_thenThePresentOnesStay() {
         DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         String id = spec.databaseId();
         GenerationEvent.Login inherited = login("inherited", "of the parent");
         List<GenerationEvent.Login> earlier = List.of(login("changed", "first"), login("dropped", "second"), inherited);
         get(catalog.databases().replaceLogins(id, "parent", List.of(inherited)));
-        get(catalog.databases().logins(id, earlier));
-        get(catalog.databases().logins(id, List.of(login("changed", "third"), login("inherited", "fourth"))));
+        get(catalog.databases().logins(id, LoginScope.ALL, earlier));
+        get(catalog.databases()
+                .logins(id, LoginScope.ALL, List.of(login("changed", "third"), login("inherited", "fourth"))));
 
         get(catalog.databases().replaceLogins(id, "parent", earlier));
 
@@ -327,16 +339,16 @@ class CatalogTest {
     @Test
     void givenARestore_thenThePresentLoginsStayWhateverTheWriterReportsAndAnUndoReturnsALostOne() {
         DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         String id = spec.databaseId();
         List<String> roles = List.of("changed", "dropped", "later");
         List<GenerationEvent.Login> earlier = List.of(login("changed", "first"), login("dropped", "second"));
         List<GenerationEvent.Login> present = List.of(login("changed", "third"), login("later", "fourth"));
-        get(catalog.databases().logins(id, present));
+        get(catalog.databases().logins(id, LoginScope.ALL, present));
 
         get(catalog.databases().keepLogins(id, earlier));
         get(catalog.databases().keepLogins(id, earlier));
-        get(catalog.databases().logins(id, earlier));
+        get(catalog.databases().logins(id, LoginScope.ALL, earlier));
         assertEquals(List.of("third", "-", "-"), verifiers(roles));
 
         get(catalog.databases().keepLogins(id, present));
@@ -354,11 +366,11 @@ class CatalogTest {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec parent = spec(tenant, "parent");
         DatabaseSpec branch = spec(tenant, "app");
-        get(catalog.databases().add(parent));
-        get(catalog.databases().add(branch));
+        get(addDatabase(catalog.databases(), parent));
+        get(addDatabase(catalog.databases(), branch));
         String id = parent.databaseId();
         List<GenerationEvent.Login> restored = List.of(login("changed", "first"), login("dropped", "second"));
-        get(catalog.databases().logins(id, List.of(login("changed", "third"))));
+        get(catalog.databases().logins(id, LoginScope.ALL, List.of(login("changed", "third"))));
         get(catalog.databases().keepLogins(id, restored));
         List<Long> outdated = get(catalog.roles().wanted(id)).orElseThrow().outdated().stream()
                 .map(login -> login.id())
@@ -374,9 +386,9 @@ class CatalogTest {
     @Test
     void givenLoginsThatAGatewayHasCached_whenAResetReplacesThem_thenOnlyTheNewOnesAreKnown() {
         DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         String id = spec.databaseId();
-        get(catalog.databases().logins(id, List.of(login("a", "1"), login("b", "1"))));
+        get(catalog.databases().logins(id, LoginScope.ALL, List.of(login("a", "1"), login("b", "1"))));
         assertEquals(List.of("1", "1", "-"), verifiers(List.of("a", "b", "c")));
         List<GenerationEvent.Login> restored =
                 List.of(login("b", "2"), new GenerationEvent.Login("c", "2", Optional.of(1L << 33)));
@@ -410,11 +422,23 @@ class CatalogTest {
                 get(directory.find(made.tenant().pgUser())).orElseThrow();
         assertEquals(Map.of(), before.databases());
         DatabaseSpec spec = spec(made.tenant(), "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         TenantDirectory.Tenant with =
                 get(directory.find(made.tenant().pgUser())).orElseThrow();
         assertEquals(
-                Map.of("app", new TenantDirectory.Database(spec.databaseId(), PoolMode.TRANSACTION)), with.databases());
+                Map.of(
+                        "app",
+                        new TenantDirectory.Database(
+                                spec.databaseId(),
+                                PoolMode.TRANSACTION,
+                                Optional.empty(),
+                                AddressRanges.NONE,
+                                false,
+                                false,
+                                PoolMode.SESSION,
+                                false,
+                                false)),
+                with.databases());
         Tunables session = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.SESSION);
         get(catalog.databases().project(view(spec.with(session), "stopped"), 2));
         Credentials rotated = get(catalog.tenants().rotate(made.tenant().id())).orElseThrow();
@@ -423,7 +447,19 @@ class CatalogTest {
                 get(directory.find(made.tenant().pgUser())).orElseThrow();
         assertNotEquals(with.verifier(), after.verifier());
         assertEquals(
-                Map.of("app", new TenantDirectory.Database(spec.databaseId(), PoolMode.SESSION)), after.databases());
+                Map.of(
+                        "app",
+                        new TenantDirectory.Database(
+                                spec.databaseId(),
+                                PoolMode.SESSION,
+                                Optional.empty(),
+                                AddressRanges.NONE,
+                                false,
+                                false,
+                                PoolMode.SESSION,
+                                false,
+                                false)),
+                after.databases());
         assertTrue(get(directory.find("tnt_nobody0000")).isEmpty());
     }
 
@@ -442,7 +478,7 @@ class CatalogTest {
     void givenProjections_whenAnOlderOneComesLate_thenTheNewerStays() {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         get(catalog.databases().project(view(spec, "booting"), 5));
         get(catalog.databases().project(view(spec, "stopped"), 3));
         DatabaseRow row = get(catalog.databases().find(tenant.id(), "app")).orElseThrow();
@@ -458,7 +494,7 @@ class CatalogTest {
         for (int i = 0; i < 20; i++) {
             DatabaseSpec spec = spec(tenant, "db" + i);
             specs.add(spec);
-            get(catalog.databases().add(spec));
+            get(addDatabase(catalog.databases(), spec));
         }
         List<CompletionStage<Done>> written = new ArrayList<>();
         for (DatabaseSpec spec : specs) {
@@ -475,7 +511,14 @@ class CatalogTest {
         }
         assertEquals(
                 19,
-                get(catalog.databases().list(tenant.id(), Optional.of(Lifecycle.BOOTING), 100, 0))
+                get(catalog.databases()
+                                .list(
+                                        tenant.id(),
+                                        Optional.of(Lifecycle.BOOTING),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        100,
+                                        0))
                         .total());
     }
 
@@ -485,19 +528,20 @@ class CatalogTest {
         Tenant other = get(catalog.tenants().create("other")).tenant();
         for (int i = 0; i < 5; i++) {
             DatabaseSpec spec = spec(tenant, "app" + i);
-            get(catalog.databases().add(spec));
+            get(addDatabase(catalog.databases(), spec));
             get(catalog.databases().project(view(spec, i < 3 ? "stopped" : "ready"), 1));
         }
-        assertInstanceOf(CatalogConflict.class, failure(catalog.databases().add(spec(tenant, "app1"))));
-        get(catalog.databases().add(spec(other, "app1")));
-        Page<DatabaseRow> stopped = get(catalog.databases().list(tenant.id(), Optional.of(Lifecycle.STOPPED), 2, 2));
+        assertInstanceOf(CatalogConflict.class, failure(addDatabase(catalog.databases(), spec(tenant, "app1"))));
+        get(addDatabase(catalog.databases(), spec(other, "app1")));
+        Page<DatabaseRow> stopped = get(catalog.databases()
+                .list(tenant.id(), Optional.of(Lifecycle.STOPPED), Optional.empty(), Optional.empty(), 2, 2));
         assertEquals(3, stopped.total());
         assertEquals(
                 List.of("app2"),
                 stopped.items().stream().map(row -> row.spec().name()).toList());
         assertEquals(
                 5,
-                get(catalog.databases().list(tenant.id(), Optional.empty(), 20, 0))
+                get(catalog.databases().list(tenant.id(), Optional.empty(), Optional.empty(), Optional.empty(), 20, 0))
                         .items()
                         .size());
     }
@@ -506,8 +550,8 @@ class CatalogTest {
     void givenADeletedTenant_whenItsLastDatabasesAreRemovedAtOnce_thenItGoes() {
         for (int round = 0; round < 20; round++) {
             Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-            get(catalog.databases().add(spec(tenant, "one")));
-            get(catalog.databases().add(spec(tenant, "two")));
+            get(addDatabase(catalog.databases(), spec(tenant, "one")));
+            get(addDatabase(catalog.databases(), spec(tenant, "two")));
 
             List<CompletionStage<Done>> removals = get(catalog.tenants().delete(tenant.id(), true)).stream()
                     .map(catalog.databases()::remove)
@@ -522,11 +566,11 @@ class CatalogTest {
     void givenATenantWithDatabases_whenDeleted_thenItGoesWithTheLastOfThem() {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         assertInstanceOf(CatalogConflict.class, failure(catalog.tenants().delete(tenant.id(), false)));
         assertEquals(List.of(spec.databaseId()), get(catalog.tenants().delete(tenant.id(), true)));
         assertTrue(get(catalog.directory().find(tenant.pgUser())).isEmpty());
-        assertInstanceOf(CatalogConflict.class, failure(catalog.databases().add(spec(tenant, "more"))));
+        assertInstanceOf(CatalogConflict.class, failure(addDatabase(catalog.databases(), spec(tenant, "more"))));
         assertTrue(get(catalog.tenants().find("demo")).orElseThrow().deleting());
         get(catalog.databases().remove(spec.databaseId()));
         get(catalog.databases().remove(spec.databaseId()));
@@ -551,7 +595,7 @@ class CatalogTest {
         assertFalse(get(catalog.tenants().credentials(made.tenant().id()))
                 .toString()
                 .contains(password));
-        assertFalse(new CatalogSettings("u", "postgres", "geheim", 1, Duration.ZERO, 1, Duration.ZERO, 1, Duration.ZERO)
+        assertFalse(catalogSettings("u", "postgres", "geheim", 1, Duration.ZERO, 1, Duration.ZERO, 1, Duration.ZERO)
                 .toString()
                 .contains("geheim"));
         assertEquals("MasterKey[]", new MasterKey(key, RANDOM).toString());
@@ -583,7 +627,7 @@ class CatalogTest {
         StoredBase base = new StoredBase(empty.timelineId(), "image", 1, 1 << 24, Lsn.ZERO, new byte[] {1});
         DatabaseSpec branch = empty.withFrom(
                 new Copy(new Source("id", "app", base, Lsn.ZERO, Optional.empty(), Optional.empty()), false));
-        get(catalog.databases().add(branch));
+        get(addDatabase(catalog.databases(), branch));
         return branch;
     }
 
@@ -601,7 +645,7 @@ class CatalogTest {
     @Test
     void whenTheMasterKeyIsReplaced_thenEverySecretOpensWithTheNewKeyAlone() throws SQLException {
         NewTenant made = get(catalog.tenants().create("demo"));
-        get(catalog.databases().add(spec(made.tenant(), "app")));
+        get(addDatabase(catalog.databases(), spec(made.tenant(), "app")));
         DatabaseSpec branch = addBranch(made.tenant(), "preview");
         Optional<Credentials> ofBranch = get(catalog.branchPasswords().find(branch));
         String secret = new Secrets(RANDOM).apiKey();
@@ -747,7 +791,7 @@ class CatalogTest {
     @Test
     void givenHalfARotation_thenTheSecretsInUseThatTheNewKeyDoesNotOpenAreCounted() throws SQLException {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-        get(catalog.databases().add(spec(tenant, "app")));
+        get(addDatabase(catalog.databases(), spec(tenant, "app")));
         addBranch(tenant, "preview");
         String secret = new Secrets(RANDOM).apiKey();
         get(catalog.apiKeys().ensure("bootstrap", secret));
@@ -792,7 +836,7 @@ class CatalogTest {
     @Test
     void givenABranch_thenItsPasswordOpensOnlyItAlsoAfterTheTenantsIsRotated() {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-        get(catalog.databases().add(spec(tenant, "app")));
+        get(addDatabase(catalog.databases(), spec(tenant, "app")));
         addBranch(tenant, "sibling");
         CompletionStage<Optional<Credentials>> meanwhile = catalog.tenants().rotate(tenant.id());
         DatabaseSpec branch = addBranch(tenant, "preview");
@@ -824,7 +868,7 @@ class CatalogTest {
     @Test
     void givenTheFirstBranch_thenTheVersionRisesSoThatOlderProgramsRefuseTheCatalog() throws SQLException {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-        get(catalog.databases().add(spec(tenant, "app")));
+        get(addDatabase(catalog.databases(), spec(tenant, "app")));
         assertThrows(CompletionException.class, () -> addBranch(tenant, "app"));
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             assertEquals(9, Catalog.version(connection));
@@ -923,8 +967,8 @@ class CatalogTest {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec app = spec(tenant, "app");
         DatabaseSpec gone = spec(tenant, "gone");
-        get(catalog.databases().add(app));
-        get(catalog.databases().add(gone));
+        get(addDatabase(catalog.databases(), app));
+        get(addDatabase(catalog.databases(), gone));
         catalog.close();
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             Queries.update(connection, "DROP VIEW catalog.listed_database");
@@ -948,9 +992,10 @@ class CatalogTest {
             Instant now = Instant.now();
             LongOperation record = LongOperation.of(id, LongOperation.Kind.BRANCH, branch, Optional.empty(), now)
                     .ended(outcome, Optional.of("why"), now);
-            get(catalog.databases().add(branch));
+            get(addDatabase(catalog.databases(), branch));
             get(catalog.events()
-                    .add(new DatabaseChange(now, "state", id, "demo", "preview", "creating", "deleting", "why")));
+                    .add(new DatabaseChange(
+                            now, "state", id, "demo", "preview", "creating", "deleting", "why", Optional.empty())));
             get(catalog.databases().remove(id));
             get(catalog.databases()
                     .project(view(branch, "deleting"), 2, new OperationReport(List.of(record), Optional.empty())));
@@ -969,7 +1014,9 @@ class CatalogTest {
         List<Long> numbers = new ArrayList<>();
         for (int minutes : List.of(9000, -300, -30, -180, -1)) {
             Instant at = now.plus(Duration.ofMinutes(minutes));
-            get(catalog.events().add(new DatabaseChange(at, "state", "id", "demo", "app", "ready", "stopping", "")));
+            get(catalog.events()
+                    .add(new DatabaseChange(
+                            at, "state", "id", "demo", "app", "ready", "stopping", "", Optional.empty())));
             numbers.add(get(catalog.events().last()));
         }
 
@@ -981,7 +1028,7 @@ class CatalogTest {
     void givenARowOfAReleaseWithoutHistories_thenItHasTheDefaults() throws SQLException {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         get(catalog.databases().project(view(spec, "stopped"), 1));
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
@@ -1058,7 +1105,7 @@ class CatalogTest {
         DatabaseSpec plain = spec(tenant, "plain");
         DatabaseSpec off = spec(tenant, "off").with(JobSetting.turnedOff(plain.tunables()));
         DatabaseSpec app = spec(tenant, "app");
-        List.of(plain, off, app).forEach(spec -> get(rows.add(spec)));
+        List.of(plain, off, app).forEach(spec -> get(addDatabase(rows, spec)));
         String id = app.databaseId();
         Instant past = Instant.parse("2020-01-01T00:00:00Z");
         Instant future = Instant.parse("2120-01-01T00:00:00Z");
@@ -1107,7 +1154,7 @@ class CatalogTest {
         Map<String, Integer> minutesAgo = Map.of("overdue", 70, "due", 50, "tomorrow", -1440);
         for (String name : List.of("overdue", "due", "tomorrow", "unchanged")) {
             DatabaseSpec spec = spec(tenant, name);
-            get(catalog.databases().add(spec));
+            get(addDatabase(catalog.databases(), spec));
             get(catalog.databases().project(view(spec, "stopped"), 1));
         }
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
@@ -1136,12 +1183,12 @@ class CatalogTest {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         for (String state : List.of("creating", "stopped", "ready", "deleting", "error")) {
             DatabaseSpec spec = spec(tenant, state);
-            get(catalog.databases().add(spec));
+            get(addDatabase(catalog.databases(), spec));
             get(catalog.databases().project(view(spec, state), 1));
         }
         Tenant going = get(catalog.tenants().create("going")).tenant();
         DatabaseSpec last = spec(going, "last");
-        get(catalog.databases().add(last));
+        get(addDatabase(catalog.databases(), last));
         get(catalog.databases().project(view(last, "stopped"), 1));
         get(catalog.tenants().delete(going.id(), true));
         List<String> calls = new ArrayList<>();
@@ -1157,7 +1204,7 @@ class CatalogTest {
         assertTrue(get(catalog.tenants().find("going")).isEmpty());
         assertEquals(
                 3,
-                get(catalog.databases().list(tenant.id(), Optional.empty(), 20, 0))
+                get(catalog.databases().list(tenant.id(), Optional.empty(), Optional.empty(), Optional.empty(), 20, 0))
                         .total());
     }
 
@@ -1168,7 +1215,7 @@ class CatalogTest {
         DatabaseRows rows = catalog.databases();
         DatabaseSpec right = spec(tenant, "right");
         DatabaseSpec wrong = spec(tenant, "wrong");
-        List.of(right, wrong).forEach(spec -> get(rows.add(spec)));
+        List.of(right, wrong).forEach(spec -> get(addDatabase(rows, spec)));
         Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(30));
         Optional<Instant> next = Optional.of(ahead.instant().plusSeconds(60));
         get(rows.nextJob(right.databaseId(), 2, 1, next));
@@ -1201,7 +1248,7 @@ class CatalogTest {
             get(node.metrics().tidy());
             get(node.directory().find(tenant.pgUser(), "app"));
             DatabaseSpec app = spec(tenant, "app");
-            get(catalog.databases().add(app));
+            get(addDatabase(catalog.databases(), app));
 
             time.set(present);
             get(node.metrics().tidy());
@@ -1220,7 +1267,7 @@ class CatalogTest {
         Clock clock = Clock.fixed(wrong, ZoneOffset.UTC);
         String rows = "SELECT (SELECT count(*) FROM catalog.audit) + (SELECT count(*) FROM catalog.wake)";
         DatabaseSpec app = spec(get(catalog.tenants().create("demo")).tenant(), "app");
-        get(catalog.databases().add(app));
+        get(addDatabase(catalog.databases(), app));
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             // This is all that an earlier release has left of its last run.
             MeterRows.writeHeartbeat(connection, present);

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -37,8 +38,7 @@ class EarlierRevocationTest {
         }
 
         SecureRandom random = new SecureRandom();
-        CatalogSettings settings =
-                new CatalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
+        CatalogSettings settings = catalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
         try (Catalog catalog =
                 Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], random), random, Clock.systemUTC())) {
             for (int start = 0; start < 2; start++) {

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -81,7 +84,7 @@ class ManyDatabasesTest {
         }
         large = get(catalog.tenants().create("large")).tenant();
         app = spec(large, "app");
-        get(catalog.databases().add(app));
+        get(addDatabase(catalog.databases(), app));
         get(catalog.databases().project(DatabaseView.of(app, "stopped", Instant.now()), 1));
         run("UPDATE catalog.database SET view = view || '{\"postgres_build\": \"bundled\"}'");
         run("""
@@ -94,8 +97,7 @@ class ManyDatabasesTest {
 
     /** A connection reports only its own statistics on demand, so there is only one. */
     private static Catalog open(String url) throws SQLException {
-        CatalogSettings settings =
-                new CatalogSettings(url, "postgres", "", 1, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
+        CatalogSettings settings = catalogSettings(url, "postgres", "", 1, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
         return Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], RANDOM), RANDOM, Clock.systemUTC());
     }
 
@@ -124,7 +126,7 @@ class ManyDatabasesTest {
 
     private static DatabaseSpec spec(Tenant tenant, String name) {
         Secrets secrets = new Secrets(RANDOM);
-        return new DatabaseSpec(
+        return databaseSpec(
                 secrets.id(),
                 name,
                 tenant.id(),
@@ -165,7 +167,7 @@ class ManyDatabasesTest {
                                 DatabaseView.of(app, "stopped", Instant.now()), sequence.incrementAndGet())));
         work.put("create and purge", () -> {
             DatabaseSpec spec = spec(large, "brief");
-            return databases.add(spec).thenCompose(done -> databases.remove(spec.databaseId()));
+            return addDatabase(databases, spec).thenCompose(done -> databases.remove(spec.databaseId()));
         });
         work.put("show", () -> catalog.tenants().find("large").thenCompose(found -> databases.find(large.id(), "app")));
         for (Order order : List.of(Order.NAME, Order.TENANT, Order.CREATED_AT)) {
@@ -184,8 +186,10 @@ class ManyDatabasesTest {
                 () -> catalog.search()
                         .findWithAllAwake(new DatabaseSearch.Question(one, "", any, Order.TENANT, false, PAGE, 0)));
         work.put("the stopped ones", () -> search(all, Optional.of(Lifecycle.STOPPED), Order.TENANT, false));
-        work.put("a tenant's list", () -> databases.list(large.id(), any, PAGE, 0));
-        work.put("a tenant's ready ones", () -> databases.list(large.id(), ready, PAGE, 0));
+        work.put("a tenant's list", () -> databases.list(large.id(), any, Optional.empty(), Optional.empty(), PAGE, 0));
+        work.put(
+                "a tenant's ready ones",
+                () -> databases.list(large.id(), ready, Optional.empty(), Optional.empty(), PAGE, 0));
         work.put("tenants", () -> catalog.tenants().list(all, PAGE, 0));
         work.put("deleted", () -> catalog.deleted().list(new DeletedRows.Filter(all, all, all, all), PAGE, 0));
         work.put("builds", databases::builds);
@@ -280,7 +284,7 @@ class ManyDatabasesTest {
                         .states());
         assertEquals(
                 DATABASES / 2,
-                get(catalog.databases().list(large.id(), Optional.empty(), PAGE, 0))
+                get(catalog.databases().list(large.id(), Optional.empty(), Optional.empty(), Optional.empty(), PAGE, 0))
                         .total());
         assertEquals(
                 TENANTS + 1,
@@ -333,7 +337,8 @@ class ManyDatabasesTest {
             assertEquals(1, get(earlier.tenants().list(Optional.empty(), 0, 0)).total());
             assertEquals(
                     3,
-                    get(earlier.databases().list("t", Optional.empty(), 0, 0)).total());
+                    get(earlier.databases().list("t", Optional.empty(), Optional.empty(), Optional.empty(), 0, 0))
+                            .total());
             assertEquals(Map.of(SafekeeperGroup.FIRST, 3L), get(earlier.groups().counts()));
             assertEquals(Set.of("bundled"), get(earlier.databases().builds()));
         }

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -73,7 +76,7 @@ class MeterRowsTest {
     MeterRowsTest() throws SQLException {
         url = TestPostgres.freshDatabase();
         catalog = Catalog.open(
-                new CatalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
+                catalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
                 new MasterKey(new byte[MasterKey.BYTES], RANDOM),
                 RANDOM,
                 clock);
@@ -134,7 +137,7 @@ class MeterRowsTest {
 
     private DatabaseSpec database(Tenant tenant, String name) {
         Secrets secrets = new Secrets(RANDOM);
-        DatabaseSpec spec = new DatabaseSpec(
+        DatabaseSpec spec = databaseSpec(
                 secrets.id(),
                 name,
                 tenant.id(),
@@ -143,7 +146,7 @@ class MeterRowsTest {
                 Profile.L1,
                 secrets.id(),
                 new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION));
-        get(catalog.databases().add(spec));
+        get(addDatabase(catalog.databases(), spec));
         return spec;
     }
 

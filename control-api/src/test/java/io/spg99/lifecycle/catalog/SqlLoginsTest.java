@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -58,7 +61,7 @@ class SqlLoginsTest {
     void start() throws IOException, SQLException {
         URI url = URI.create(TestPostgres.freshDatabase().substring("jdbc:".length()));
         door = new Door(url.getPort());
-        CatalogSettings settings = new CatalogSettings(
+        CatalogSettings settings = catalogSettings(
                 "jdbc:postgresql://127.0.0.1:" + door.port() + url.getPath(),
                 "postgres",
                 "",
@@ -81,7 +84,7 @@ class SqlLoginsTest {
 
     private DatabaseSpec database(String name) {
         Secrets secrets = new Secrets(RANDOM);
-        DatabaseSpec database = new DatabaseSpec(
+        DatabaseSpec database = databaseSpec(
                 secrets.id(),
                 name,
                 tenant.id(),
@@ -90,7 +93,7 @@ class SqlLoginsTest {
                 Profile.L1,
                 secrets.id(),
                 new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION));
-        get(catalog.databases().add(database));
+        get(addDatabase(catalog.databases(), database));
         return database;
     }
 
@@ -106,7 +109,13 @@ class SqlLoginsTest {
 
     private ApiKey key(Optional<Instant> expiry) {
         return get(catalog.apiKeys()
-                        .create("k", Scope.ACCOUNT, Optional.empty(), Set.of(Permission.CAN_CREATE_DB), expiry))
+                        .create(
+                                "k",
+                                Scope.ACCOUNT,
+                                Optional.empty(),
+                                Set.of(Permission.CAN_CREATE_DB),
+                                expiry,
+                                Optional.empty()))
                 .key();
     }
 

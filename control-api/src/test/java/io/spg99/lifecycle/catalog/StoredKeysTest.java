@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -103,8 +104,7 @@ class StoredKeysTest {
 
     private static Catalog open(String url) throws SQLException {
         SecureRandom random = new SecureRandom();
-        CatalogSettings settings =
-                new CatalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
+        CatalogSettings settings = catalogSettings(url, "postgres", "", 2, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
         return Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], random), random, Clock.systemUTC());
     }
 

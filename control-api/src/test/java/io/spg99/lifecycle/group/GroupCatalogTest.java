@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.group;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.fail;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogConflict;
-import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Tenant;
@@ -66,7 +68,7 @@ class GroupCatalogTest {
         SecureRandom random = new SecureRandom();
         url = TestPostgres.freshDatabase();
         catalog = Catalog.open(
-                new CatalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
+                catalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
                 new MasterKey(new byte[MasterKey.BYTES], random),
                 random,
                 Clock.systemUTC());
@@ -121,7 +123,7 @@ class GroupCatalogTest {
     void aMoveThatFailsAfterItsAnswerIsReportedAsAFailure() {
         Tenant tenant =
                 catalog.tenants().create("demo").toCompletableFuture().join().tenant();
-        DatabaseSpec app = new DatabaseSpec(
+        DatabaseSpec app = databaseSpec(
                 "a".repeat(32),
                 "app",
                 tenant.id(),
@@ -130,7 +132,7 @@ class GroupCatalogTest {
                 Profile.L1,
                 "b".repeat(32),
                 new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION));
-        catalog.databases().add(app).toCompletableFuture().join();
+        addDatabase(catalog.databases(), app).toCompletableFuture().join();
         DatabaseView view = DatabaseView.of(app, "stopped", Instant.now());
         LongOperation move = LongOperation.of("m1", LongOperation.Kind.MOVE, app, Optional.of("2"), Instant.now());
 

@@ -71,9 +71,11 @@ class ClientsTest {
                                     List.of(),
                                     Optional.empty(),
                                     NOON,
-                                    NOON))
+                                    NOON,
+                                    Optional.empty()))
                             .toList(),
-                    own.size()));
+                    own.size(),
+                    Optional.empty()));
         }
 
         @Override
@@ -138,7 +140,19 @@ class ClientsTest {
         ObjectNode json = Json.MAPPER.valueToTree(ready);
         json.setAll(Json.MAPPER.<ObjectNode>valueToTree(fields));
         ClusterNodes nodes = () -> Collections.nCopies(
-                gatewayNodes, new ClusterNodes.ClusterNode("gw", "gw:17355", List.of("gateway"), "0.3.0", "up"));
+                gatewayNodes,
+                new ClusterNodes.ClusterNode(
+                        "gw",
+                        "gw:17355",
+                        List.of("gateway"),
+                        "0.3.0",
+                        "up",
+                        Instant.EPOCH,
+                        false,
+                        null,
+                        null,
+                        null,
+                        null));
         return new AwakeField(services.catalog(), new Gateways(api.kit().system(), nodes))
                         .causes(Json.MAPPER.convertValue(json, DatabaseView.class), List.of())
                         .toCompletableFuture()

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Json;
@@ -34,9 +34,7 @@ class DeclaredSettingsTest {
     private static final Tunables OLD =
             new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
     private static final DatabaseView VIEW = DatabaseView.of(
-            new DatabaseSpec("id", "shop", "t", "acme", "role", Profile.L1, "1".repeat(32), OLD),
-            "stopped",
-            Instant.EPOCH);
+            databaseSpec("id", "shop", "t", "acme", "role", Profile.L1, "1".repeat(32), OLD), "stopped", Instant.EPOCH);
 
     @ParameterizedTest
     @EnumSource

@@ -31,6 +31,6 @@ final class FakeAdmission implements NodeAdmission {
         return applicant.requests().isEmpty()
                 ? CompletableFuture.failedStage(new UnusableRequest("there is none"))
                 : CompletableFuture.completedStage(
-                        new Papers("ca", applicant.requests(), "timeline", Optional.empty()));
+                        new Papers("ca", applicant.requests(), "timeline", Optional.empty(), 0));
     }
 }

@@ -112,7 +112,7 @@ final class FakeDatabases implements Databases, Histories {
             return CompletableFuture.failedStage(new TimeoutException("no answer: " + database));
         }
         known.put(database.spec().databaseId(), database);
-        return done(new DatabaseReply.Accepted(view(database), 1));
+        return done(new DatabaseReply.Accepted(view(database), 1, Optional.empty()));
     }
 
     private CompletionStage<DatabaseReply> to(String databaseId, String state) {
@@ -145,22 +145,26 @@ final class FakeDatabases implements Databases, Histories {
         DatabaseSpec spec = spec(databaseId);
         Optional<Instant> point =
                 moment.point().filter(MigrationPoint.NAME::equals).map(name -> migrationPoints.get(databaseId));
-        return CompletableFuture.completedStage(new HistoryReply.Located(new Source(
-                databaseId,
-                spec.name(),
-                new StoredBase(
-                        spec.timelineId(),
-                        spec.build().map(build -> "pg" + build + "-of-" + build).orElse("image"),
-                        1,
-                        1 << 24,
-                        Lsn.parse("0/1000000"),
-                        new byte[] {1}),
-                moment.lsn().orElse(LATEST_LSN),
-                moment.time(),
-                moment.lsn().isPresent()
-                        ? Optional.empty()
-                        : Optional.of(point.or(moment::time).orElse(now)),
-                point.map(made -> LATEST_LSN))));
+        return CompletableFuture.completedStage(new HistoryReply.Located(
+                new Source(
+                        databaseId,
+                        spec.name(),
+                        new StoredBase(
+                                spec.timelineId(),
+                                spec.build()
+                                        .map(build -> "pg" + build + "-of-" + build)
+                                        .orElse("image"),
+                                1,
+                                1 << 24,
+                                Lsn.parse("0/1000000"),
+                                new byte[] {1}),
+                        moment.lsn().orElse(LATEST_LSN),
+                        moment.time(),
+                        moment.lsn().isPresent()
+                                ? Optional.empty()
+                                : Optional.of(point.or(moment::time).orElse(now)),
+                        point.map(made -> LATEST_LSN)),
+                false));
     }
 
     @Override
@@ -175,7 +179,7 @@ final class FakeDatabases implements Databases, Histories {
     public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
         History.Change drop = new History.Change("drop", "table", "public.sale", Optional.empty());
         History.Commit commit =
-                new History.Commit(EARLIEST, before.orElse(LATEST_LSN).toString(), "tnt_1", List.of(drop), 0);
+                new History.Commit(EARLIEST, before.orElse(LATEST_LSN).toString(), "tnt_1", List.of(drop), 0, false);
         History.Restore restore = new History.Restore(
                 "restore",
                 EARLIEST,
@@ -308,7 +312,8 @@ final class FakeDatabases implements Databases, Histories {
         deletedAt.put(databaseId, now);
         json.put("deleted_at", now.toString())
                 .put("purge_at", now.plusSeconds(3600).toString());
-        return done(new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1));
+        return done(
+                new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1, Optional.empty()));
     }
 
     @Override
@@ -319,7 +324,7 @@ final class FakeDatabases implements Databases, Histories {
             }
             ObjectNode json = Json.MAPPER.valueToTree(accepted.view());
             json.put("deleted_at", String.valueOf(deletedAt.get(databaseId)));
-            return new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1);
+            return new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1, Optional.empty());
         });
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.http.HttpFixtures.apiSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -33,6 +34,7 @@ import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -82,7 +84,7 @@ class HttpApiTest {
 
     private static Server serve(ApiServices services, boolean actions) {
         ApiPort port = HttpApi.start(
-                        KIT.system(), new ApiSettings("127.0.0.1", 0, actions, Duration.ofMinutes(5), HANG), services)
+                        KIT.system(), apiSettings("127.0.0.1", 0, actions, Duration.ofMinutes(5), HANG), services)
                 .toCompletableFuture()
                 .join();
         return new Server(
@@ -296,7 +298,8 @@ class HttpApiTest {
         assertEquals(
                 "text/event-stream", first.headers().firstValue("Content-Type").orElseThrow());
         for (String to : List.of("booting", "ready", "stopping")) {
-            events.add(new DatabaseChange(Instant.now(), "state", "db1", "demo", "app", "stopped", to, "asked for"))
+            events.add(new DatabaseChange(
+                            Instant.now(), "state", "db1", "demo", "app", "stopped", to, "asked for", Optional.empty()))
                     .toCompletableFuture()
                     .join();
         }
@@ -557,7 +560,7 @@ class HttpApiTest {
 
     @Test
     void givenAProblem_whenProbed_thenDegradedButReady() {
-        PROBLEMS.add(new Health.Problem(Health.Kind.OBJECT_STORAGE, "db2", "it fails", "fix it", Instant.EPOCH));
+        PROBLEMS.add(new Health.Problem(Health.Kind.OBJECT_STORAGE, "db2", "it fails", "fix it", Instant.EPOCH, null));
         for (String path : List.of("/v2/health", "/v2/cluster")) {
             Answer answer = get(path);
             assertEquals(200, answer.status());
@@ -573,7 +576,7 @@ class HttpApiTest {
     @Test
     void givenABusyPort_whenStarted_thenTheMessageSaysWhatToDo() {
         ApiSettings settings =
-                new ApiSettings("127.0.0.1", ENABLED.port(), true, Duration.ofMinutes(5), Duration.ofSeconds(1));
+                apiSettings("127.0.0.1", ENABLED.port(), true, Duration.ofMinutes(5), Duration.ofSeconds(1));
         CompletionException failed = assertThrows(
                 CompletionException.class,
                 () -> HttpApi.start(KIT.system(), settings, SERVICES)

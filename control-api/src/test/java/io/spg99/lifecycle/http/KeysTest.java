@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -221,7 +222,8 @@ class KeysTest {
                         io.spg99.lifecycle.catalog.Scope.ACCOUNT,
                         java.util.Optional.empty(),
                         EnumSet.allOf(Permission.class),
-                        java.util.Optional.of(Instant.now().minusSeconds(1)))
+                        java.util.Optional.of(Instant.now().minusSeconds(1)),
+                        Optional.empty())
                 .toCompletableFuture()
                 .join()
                 .secret();
@@ -264,7 +266,16 @@ class KeysTest {
         EventRows events = SERVICES.catalog().events();
         try (Stream<JsonNode> heard = key.events(null)) {
             for (String tenant : List.of("unheard", "heard", "unheard", "heard")) {
-                events.add(new DatabaseChange(Instant.now(), "state", "gone", tenant, "app", "stopped", "booting", "x"))
+                events.add(new DatabaseChange(
+                                Instant.now(),
+                                "state",
+                                "gone",
+                                tenant,
+                                "app",
+                                "stopped",
+                                "booting",
+                                "x",
+                                Optional.empty()))
                         .toCompletableFuture()
                         .join();
             }
@@ -281,7 +292,8 @@ class KeysTest {
                 Stream<JsonNode> heard = API.events(null)) {
             SERVICES.catalog()
                     .events()
-                    .add(new DatabaseChange(Instant.now(), "state", "db", "future", "app", "stopped", "booting", "x"))
+                    .add(new DatabaseChange(
+                            Instant.now(), "state", "db", "future", "app", "stopped", "booting", "x", Optional.empty()))
                     .toCompletableFuture()
                     .join();
             for (Stream<JsonNode> follower : List.of(odd, heard)) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -26,7 +27,7 @@ class LiveOrderTest {
 
     private static DatabaseView view(String name, @Nullable String lastUsedAt) {
         Tunables tunables = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
-        DatabaseSpec spec = new DatabaseSpec(name, name, "t", "acme", "owner", Profile.L1, "0".repeat(32), tunables);
+        DatabaseSpec spec = databaseSpec(name, name, "t", "acme", "owner", Profile.L1, "0".repeat(32), tunables);
         ObjectNode json = Json.MAPPER.valueToTree(DatabaseView.of(spec, "ready", Instant.EPOCH));
         return Json.MAPPER.convertValue(json.put("last_used_at", lastUsedAt), DatabaseView.class);
     }

@@ -120,7 +120,7 @@ class LoadFieldsTest {
         DatabaseSpec reports =
                 ACTORS.spec(API.get("/v2/tenants/loud/dbs/reports").text("id"));
         List<DatabaseRow> rows = IntStream.rangeClosed(0, 2 * ApiRequest.MAX_LIMIT)
-                .mapToObj(row -> new DatabaseRow(reports, "ready", Optional.empty(), Instant.EPOCH, false))
+                .mapToObj(row -> new DatabaseRow(reports, "ready", Optional.empty(), Instant.EPOCH, false, false))
                 .toList();
         assertEquals(
                 rows.size(),

@@ -129,7 +129,10 @@ class NodesTest {
     void givenAnExpiredOrUnknownToken_whenUsed_thenRefused() {
         SERVICES.catalog()
                 .nodeTokens()
-                .add("old", new NodeTokens.Terms(Set.of(), Instant.now().minusSeconds(1)))
+                .add(
+                        "old",
+                        new NodeTokens.Terms(
+                                Set.of(), Instant.now().minusSeconds(1), Optional.empty(), Optional.empty()))
                 .toCompletableFuture()
                 .join();
         assertRefused("expired at", join("old", "gateway"));

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.http.HttpFixtures.apiSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -70,7 +71,7 @@ class OpenApiTest {
         kit.shutdownTestKit();
         for (Route route : HttpApi.routes(
                 services,
-                new ApiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG),
+                apiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG),
                 sql,
                 kit.system().settings().config())) {
             Set<String> body = new TreeSet<>(route.body().orElse(List.of()));

@@ -114,7 +114,9 @@ class OperationRulesTest {
                         .orElseThrow()
                         .spec()
                         .databaseId();
-                get(roles.applied(id, new RoleCatalog.Applied("", "1", List.of(), Optional.of(owner), Map.of())));
+                get(roles.applied(
+                        id,
+                        new RoleCatalog.Applied("", "1", List.of(), Optional.of(owner), Map.of(), Optional.empty())));
             }
         }
 
@@ -127,7 +129,7 @@ class OperationRulesTest {
         }
 
         Change set(String name, Map<DatabaseSetting, String> values) {
-            return new Change.Settings(target(name), values, Optional.empty(), Optional.empty());
+            return new Change.Settings(target(name), values, Optional.empty(), Optional.empty(), Optional.empty());
         }
 
         Caller caller(Who who, Audit audit) {
@@ -157,7 +159,9 @@ class OperationRulesTest {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.of(new ApiKey.Parent(parentId, "parent"))
-                                    .filter(parent -> scope == Scope.BRANCHES)),
+                                    .filter(parent -> scope == Scope.BRANCHES),
+                            Optional.empty(),
+                            Optional.empty()),
                     Optional.empty(),
                     audit);
         }
@@ -238,7 +242,7 @@ class OperationRulesTest {
     }
 
     private static From from(String database) {
-        return new From(Optional.of(database), Moment.NOW, false, Optional.empty());
+        return new From(Optional.of(database), Moment.NOW, false, Optional.empty(), true);
     }
 
     @ParameterizedTest

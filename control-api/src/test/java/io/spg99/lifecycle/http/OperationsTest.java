@@ -147,7 +147,7 @@ class OperationsTest {
         report(
                 shop,
                 9,
-                Optional.of(new OperationReport.Ended(Set.of("b1"), Map.of("b2", "no vector"))),
+                Optional.of(new OperationReport.Ended(Set.of("b1"), Map.of("b2", "no vector"), Map.of(), Set.of())),
                 restore(shop, "b4"));
 
         assertEquals(

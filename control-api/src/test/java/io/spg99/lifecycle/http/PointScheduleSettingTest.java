@@ -133,7 +133,11 @@ class PointScheduleSettingTest {
                         Optional.empty(),
                         Instant.EPOCH,
                         Optional.empty(),
-                        Optional.empty())
+                        Optional.empty(),
+                        Optional.empty(),
+                        false,
+                        List.of(),
+                        false)
                 .withSchedule(true, Optional.empty(), periods, false));
 
         for (String day : List.of("2027-01-02", "2027-01-04", "2026-12-20", "2027-01-03", "2026-11-30", "2026-12-31")) {
@@ -174,7 +178,11 @@ class PointScheduleSettingTest {
                 Optional.of(lsn),
                 Instant.EPOCH,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                List.of(),
+                false);
     }
 
     private static String refusalOfEndOf(String day) {

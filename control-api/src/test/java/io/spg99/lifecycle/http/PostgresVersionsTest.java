@@ -78,7 +78,7 @@ class PostgresVersionsTest {
                 KeptLimit.from(ConfigFactory.defaultReference()),
                 requestTimeout,
                 DatabaseClients.UNKNOWN,
-                new PostgresVersions(PostgresMajor.V18, NODES::builds)));
+                new PostgresVersions(PostgresMajor.V18, NODES::builds, List.of())));
     }
 
     private static final class ClosedDatabases implements OwnerSessions {

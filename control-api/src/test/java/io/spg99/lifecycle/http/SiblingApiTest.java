@@ -5,7 +5,6 @@ import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,7 +12,6 @@ import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.lifecycle.catalog.Secrets;
-import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingStatements;
 import io.spg99.storage.thread.Delay;
@@ -21,7 +19,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -72,33 +69,6 @@ class SiblingApiTest {
     private SiblingRequest login(String database, String client) {
         return new SiblingRequest(
                 "login", tenant.path("pg_user").asText(), Kind.OPEN, database, Map.of("client", client));
-    }
-
-    @Test
-    @SuppressWarnings("deprecation") // Those methods are the subject.
-    void theDeprecatedStepsStillWork() {
-        SiblingApi shared = new SiblingApi(
-                api.operations(services), new CatalogRequestServices(api.kit().system(), services).statements());
-        var database = services.catalog()
-                .siblings()
-                .withId(app)
-                .toCompletableFuture()
-                .join()
-                .orElseThrow();
-
-        shared.requireUpgraded().toCompletableFuture().join();
-        var planned = shared.plan(database.tenant(), "next", Map.of("max_storage_bytes", 1L << 30), Optional.empty())
-                .toCompletableFuture()
-                .join();
-
-        assertEquals("next", planned.name());
-        assertEquals(
-                Optional.of(1L << 30), LimitKind.STORAGE.of(planned.tunables().limits()));
-        assertEquals(database.view().limits(), shared.defaultLimits());
-        RuntimeException refused = assertThrows(
-                RuntimeException.class,
-                () -> shared.plan(database.tenant(), "next", Map.of("size", "huge"), Optional.empty()));
-        assertEquals("22023", shared.explain(refused).sqlState());
     }
 
     @Test

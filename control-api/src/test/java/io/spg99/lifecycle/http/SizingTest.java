@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Readers;
+import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Sizing;
@@ -15,6 +18,7 @@ import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,7 +35,11 @@ class SizingTest {
                 Profile.valueOf(words[4].substring(0, 2)),
                 PoolMode.TRANSACTION,
                 words[3].endsWith("!"),
-                words[4].endsWith("!"));
+                words[4].endsWith("!"),
+                Retention.DEFAULT,
+                Readers.NONE,
+                Limits.NONE,
+                Map.of());
         JsonBody body = JsonBody.parse(
                 request.getBytes(StandardCharsets.UTF_8), List.of("size", "autoscale", "min_profile", "max_profile"));
         return new Sizing(Profile.valueOf(words[0]), Profile.valueOf(words[1]), tunables)

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.http.HttpFixtures.apiSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -22,8 +23,8 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
 
     static final String NODE_SECRET = "secret-of-the-node";
 
-    static final ApiSettings SETTINGS = new ApiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG)
-            .withNodeSecret(new NodeSecret(NODE_SECRET));
+    static final ApiSettings SETTINGS =
+            apiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG).withNodeSecret(new NodeSecret(NODE_SECRET));
 
     record Answer(int status, String body, HttpResponse<String> raw) {
         JsonNode json() {

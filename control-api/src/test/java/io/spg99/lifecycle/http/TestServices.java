@@ -1,25 +1,39 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /** A catalog on a fresh database of a real PostgreSQL, and databases that only pretend. */
 final class TestServices {
 
-    static final ClusterNodes.ClusterNode NODE =
-            new ClusterNodes.ClusterNode("db1", "db1.internal:17355", List.of("compute", "control"), "1.2.3", "up");
+    static final ClusterNodes.ClusterNode NODE = new ClusterNodes.ClusterNode(
+            "db1",
+            "db1.internal:17355",
+            List.of("compute", "control"),
+            "1.2.3",
+            "up",
+            Instant.EPOCH,
+            false,
+            null,
+            null,
+            null,
+            null);
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -34,7 +48,7 @@ final class TestServices {
     static ApiServices with(String key, Health health, Clock clock) {
         try {
             Catalog catalog = Catalog.open(
-                    new CatalogSettings(
+                    catalogSettings(
                             TestPostgres.freshDatabase(),
                             "postgres",
                             "",
@@ -57,7 +71,12 @@ final class TestServices {
                     () -> "localhost:6432",
                     "-----BEGIN CERTIFICATE-----\n",
                     new FakeAdmission(),
-                    new FakeNodes());
+                    new FakeNodes(),
+                    Meter.NONE,
+                    Optional.empty(),
+                    new FakeDatabases() instanceof Histories own ? own : NoHistories.INSTANCE,
+                    Optional.empty(),
+                    Optional.empty());
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }

@@ -19,19 +19,21 @@ class JobsTest {
     void givenOneTenantWithTooManyJobs_whenAnotherSubmits_thenItRunsAndCancellingFreesThePlaces() throws Exception {
         Jobs jobs = new Jobs("test");
         List<CompletableFuture<Object>> stuck = Stream.generate(
-                        () -> jobs.submit("busy", () -> Jobs.await(new CompletableFuture<Object>())))
+                        () -> jobs.submit(new Holder("busy", ""), () -> Jobs.await(new CompletableFuture<Object>())))
                 .limit(100)
                 .flatMap(Optional::stream)
                 .toList();
         assertEquals(64, stuck.size());
 
-        assertEquals("done", jobs.submit("other", () -> "done").orElseThrow().get());
+        assertEquals(
+                "done",
+                jobs.submit(new Holder("other", ""), () -> "done").orElseThrow().get());
 
         stuck.forEach(job -> job.cancel(true));
         assertEquals(
                 "done",
                 Awaitility.await("the tenant has a place again")
-                        .until(() -> jobs.submit("busy", () -> "done"), Optional::isPresent)
+                        .until(() -> jobs.submit(new Holder("busy", ""), () -> "done"), Optional::isPresent)
                         .orElseThrow()
                         .get());
     }

@@ -102,7 +102,8 @@ class SiblingClientTest {
     @Test
     void givenMoreSiblingsThanOnePage_whenTheyAreListed_thenAllArrive() {
         List<Sibling> all = IntStream.range(0, 2 * SiblingStatements.PAGE)
-                .mapToObj(i -> new Sibling("id" + i, "db%05d".formatted(i), Optional.empty(), false, true, false, 0))
+                .mapToObj(i -> new Sibling(
+                        "id" + i, "db%05d".formatted(i), Optional.empty(), false, true, false, 0, Optional.empty()))
                 .toList();
         kit.spawn(SiblingServer.create((request, repeated) ->
                 CompletableFuture.completedStage(SiblingAnswer.of(all.stream()

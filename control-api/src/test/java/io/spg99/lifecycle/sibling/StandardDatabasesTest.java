@@ -26,7 +26,8 @@ class StandardDatabasesTest {
             page = StandardDatabases.addTo(
                     stored.tailSet(after, false).stream()
                             .limit(SiblingStatements.PAGE)
-                            .map(name -> new Sibling(name, name, Optional.empty(), false, true, false, 0))
+                            .map(name ->
+                                    new Sibling(name, name, Optional.empty(), false, true, false, 0, Optional.empty()))
                             .toList(),
                     after,
                     "shop",

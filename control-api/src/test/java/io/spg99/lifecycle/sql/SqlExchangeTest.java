@@ -13,12 +13,14 @@ import io.spg99.gateway.login.ScramExchange;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.model.Json;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.Test;
@@ -37,7 +39,8 @@ class SqlExchangeTest {
     private final SqlSlots.Slot slot = slots.take(ADA, refused -> {}).orElseThrow();
 
     private SqlExchange talk(SqlWork work) {
-        return new SqlExchange(new SqlRequest(ADA, work), SETTINGS, slot, Transfer.NONE);
+        return new SqlExchange(
+                new SqlRequest(ADA, work, new SqlEgress(Optional.empty(), Meter.NONE)), SETTINGS, slot, Transfer.NONE);
     }
 
     private static ByteString said(Consumer<ByteBuf> messages) {
@@ -60,11 +63,11 @@ class SqlExchangeTest {
     }
 
     private static void logIn(SqlExchange talk, int pieceBytes) throws ScramExchange.ScramException {
-        ScramExchange server =
-                new ScramExchange(ScramVerifier.of("pencil", new byte[] {1, 2}, 4096), new byte[0], "server");
+        ScramExchange server = new ScramExchange(
+                ScramVerifier.of("pencil", new byte[] {1, 2}, 4096), Optional.empty(), new byte[0], "server");
         ByteString first = hear(
                 talk, said(out -> ServerMessages.authenticationSasl(out, ScramExchange.mechanisms(true))), pieceBytes);
-        byte[] challenge = server.first(ScramExchange.SCRAM, sasl(first, ScramExchange.SCRAM.length() + 1 + 4));
+        byte[] challenge = server.first(true, ScramExchange.SCRAM, sasl(first, ScramExchange.SCRAM.length() + 1 + 4));
         ByteString last =
                 hear(talk, said(out -> ServerMessages.authenticationSaslContinue(out, challenge)), pieceBytes);
         byte[] proof = server.last(sasl(last, 0));
@@ -124,7 +127,11 @@ class SqlExchangeTest {
     @Test
     void givenAServerThatDoesNotConfirmReadOnlyMode_whenItIsReady_thenNoStatementIsSent() throws Exception {
         SqlLogin login = ReadOnlyMode.requestIn(new SqlLogin("ada", "pencil", "app", Map.of()));
-        SqlExchange talk = new SqlExchange(new SqlRequest(login, single()), SETTINGS, slot, Transfer.NONE);
+        SqlExchange talk = new SqlExchange(
+                new SqlRequest(login, single(), new SqlEgress(Optional.empty(), Meter.NONE)),
+                SETTINGS,
+                slot,
+                Transfer.NONE);
         logIn(talk, 100);
 
         assertEquals("X", types(talk.hear(ready('I'))));
@@ -276,7 +283,13 @@ class SqlExchangeTest {
         assertTrue(slots.take(ADA, refused -> assertEquals(SqlOutcome.Limited.TOO_MANY_OF_WRONG_PASSWORD, refused))
                 .isEmpty());
 
-        logIn(new SqlExchange(new SqlRequest(ADA, work), SETTINGS, only, Transfer.NONE), 1_000);
+        logIn(
+                new SqlExchange(
+                        new SqlRequest(ADA, work, new SqlEgress(Optional.empty(), Meter.NONE)),
+                        SETTINGS,
+                        only,
+                        Transfer.NONE),
+                1_000);
         assertTrue(slots.take(ADA, refused -> {}).isPresent());
     }
 

@@ -59,11 +59,6 @@ public final class CancelRelay {
         return ServiceKey.create(Command.class, "gateway-cancel-" + tag);
     }
 
-    /** @param tag of this Gateway */
-    public static Behavior<Command> create(int tag, Sessions sessions) {
-        return create(List.of(tag), sessions);
-    }
-
     /** @param tags those of all process IDs that this Gateway's sessions can have */
     public static Behavior<Command> create(List<Integer> tags, Sessions sessions) {
         return Behaviors.setup(context -> {

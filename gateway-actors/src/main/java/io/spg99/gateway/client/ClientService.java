@@ -58,12 +58,7 @@ public final class ClientService {
      * @param recent only for one database
      */
     @JsonInclude(JsonInclude.Include.NON_ABSENT)
-    public record Listed(List<ConnectedClient> clients, int total, Optional<Recent> recent) implements GatewayMessage {
-
-        public Listed(List<ConnectedClient> clients, int total) {
-            this(clients, total, Optional.empty());
-        }
-    }
+    public record Listed(List<ConnectedClient> clients, int total, Optional<Recent> recent) implements GatewayMessage {}
 
     /** @param gateway changes when the Gateway restarts, and so forgets the logins */
     public record Recent(int gateway, List<RecentLogin> logins) {}

@@ -32,32 +32,4 @@ public record ConnectedClient(
     public ConnectedClient {
         pinned = List.copyOf(pinned);
     }
-
-    /** A client with a stored password. */
-    public ConnectedClient(
-            String id,
-            String databaseId,
-            String database,
-            ClientOrigin origin,
-            int port,
-            String state,
-            String poolMode,
-            List<String> pinned,
-            Optional<Integer> process,
-            Instant connectedAt,
-            Instant lastRequestAt) {
-        this(
-                id,
-                databaseId,
-                database,
-                origin,
-                port,
-                state,
-                poolMode,
-                pinned,
-                process,
-                connectedAt,
-                lastRequestAt,
-                Optional.empty());
-    }
 }

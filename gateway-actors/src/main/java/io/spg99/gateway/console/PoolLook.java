@@ -55,36 +55,7 @@ public record PoolLook(
             String application,
             boolean dedicated,
             List<String> pinned,
-            Optional<String> role) {
-
-        /** A client of the owner. */
-        public Client(
-                String id,
-                State state,
-                String host,
-                int port,
-                Instant since,
-                long waitMicros,
-                int backend,
-                String tls,
-                String application,
-                boolean dedicated,
-                List<String> pinned) {
-            this(
-                    id,
-                    state,
-                    host,
-                    port,
-                    since,
-                    waitMicros,
-                    backend,
-                    tls,
-                    application,
-                    dedicated,
-                    pinned,
-                    Optional.empty());
-        }
-    }
+            Optional<String> role) {}
 
     /**
      * @param client id of the one that uses it; empty if none does
@@ -97,13 +68,7 @@ public record PoolLook(
             int backend,
             String client,
             int generation,
-            Optional<String> role) {
-
-        /** A connection of the owner. */
-        public Server(State state, String address, Instant since, int backend, String client, int generation) {
-            this(state, address, since, backend, client, generation, Optional.empty());
-        }
-    }
+            Optional<String> role) {}
 
     /** This and another one of the same database, which another thread serves. */
     public PoolLook plus(PoolLook other) {

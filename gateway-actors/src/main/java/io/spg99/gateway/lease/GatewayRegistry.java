@@ -1,7 +1,6 @@
 package io.spg99.gateway.lease;
 
 import io.spg99.gateway.client.ClientOrigin;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -35,13 +34,7 @@ public final class GatewayRegistry {
      * @param since       when the first of its clients began to wait
      */
     public record Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake, Instant since)
-            implements Command {
-
-        /** A client has started to wait. */
-        public Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake) {
-            this(databaseId, holder, connections, onlyIfAwake, ClusterClock.now());
-        }
-    }
+            implements Command {}
 
     /**
      * The holder has so many of them now.

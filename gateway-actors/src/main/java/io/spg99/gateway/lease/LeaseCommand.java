@@ -30,11 +30,7 @@ public sealed interface LeaseCommand extends GatewayMessage {
      * @param since       when the first of them began to wait, if that is known: databases start in this order
      */
     record Acquire(String gateway, boolean onlyIfAwake, Optional<Instant> since, ActorRef<LeaseEvent> replyTo)
-            implements LeaseCommand {
-        public Acquire(String gateway, ActorRef<LeaseEvent> replyTo) {
-            this(gateway, false, Optional.empty(), replyTo);
-        }
-    }
+            implements LeaseCommand {}
 
     /**
      * Keeps the lease; makes it again if the database has forgotten it and the generation is still its writer.

@@ -71,14 +71,10 @@ public final class ScramExchange {
     private String nonce = "";
 
     /**
-     * @param endPoint    hash of the server's certificate, see {@link ServerEndPoint}
+     * @param alternative of a second password that is accepted; it has the salt and iteration count of the first
+     * @param endPoint hash of the server's certificate, see {@link ServerEndPoint}
      * @param serverNonce printable ASCII without comma, fresh and random
      */
-    public ScramExchange(ScramVerifier verifier, byte[] endPoint, String serverNonce) {
-        this(verifier, Optional.empty(), endPoint, serverNonce);
-    }
-
-    /** @param alternative of a second password that is accepted; it has the salt and iteration count of the first */
     public ScramExchange(
             ScramVerifier verifier, Optional<ScramVerifier> alternative, byte[] endPoint, String serverNonce) {
         this.verifier = verifier;
@@ -90,11 +86,6 @@ public final class ScramExchange {
     /** What is offered: there is a channel to bind to only in TLS. */
     public static List<String> mechanisms(boolean encrypted) {
         return encrypted ? List.of(SCRAM_PLUS, SCRAM) : List.of(SCRAM);
-    }
-
-    /** Takes the first message of a connection with TLS. */
-    public byte[] first(String mechanism, byte[] message) throws ScramException {
-        return first(true, mechanism, message);
     }
 
     /** Takes client-first and returns server-first. The client has been offered the {@link #mechanisms} of its connection. */

@@ -94,37 +94,6 @@ public interface TenantDirectory {
             boolean hasOtherLogins,
             boolean closed) {
 
-        /** A database that pools only the sessions of its owner. */
-        public Database(
-                String id,
-                PoolMode poolMode,
-                Optional<String> verifier,
-                AddressRanges allowed,
-                boolean importing,
-                boolean logicalReplication) {
-            this(id, poolMode, verifier, allowed, importing, logicalReplication, PoolMode.SESSION, false, false);
-        }
-
-        /** A database without logical replication. */
-        public Database(
-                String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed, boolean importing) {
-            this(id, poolMode, verifier, allowed, importing, false);
-        }
-        /** A complete database. */
-        public Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed) {
-            this(id, poolMode, verifier, allowed, false);
-        }
-
-        /** A database that allows every client address. */
-        public Database(String id, PoolMode poolMode, Optional<String> verifier) {
-            this(id, poolMode, verifier, AddressRanges.NONE);
-        }
-
-        /** A database without a password of its own. */
-        public Database(String id, PoolMode poolMode) {
-            this(id, poolMode, Optional.empty());
-        }
-
         /**
          * Whether a client with this {@code application_name} may connect. The name is no secret: it keeps
          * applications from using a partly filled database by mistake.
@@ -159,10 +128,6 @@ public interface TenantDirectory {
 
         public Tenant(String pgUser, String verifier, Map<String, Database> databases, String owner) {
             this(pgUser, verifier, databases, owner, Optional.empty());
-        }
-
-        public Tenant(String pgUser, String verifier, Map<String, Database> databases) {
-            this(pgUser, verifier, databases, pgUser);
         }
 
         public boolean isOwner() {

@@ -56,7 +56,7 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                 .limit(question.limit())
                 .map(entry -> describe(pool.context(), entry.getValue()))
                 .toList();
-        return new Listed(page, (int) connected(pool).count());
+        return new Listed(page, (int) connected(pool).count(), Optional.empty());
     }
 
     /** The session of a client that has left stays in its pool until its query has ended. */

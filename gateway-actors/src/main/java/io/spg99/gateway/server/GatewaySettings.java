@@ -28,29 +28,6 @@ public record GatewaySettings(
         boolean plaintext,
         Addresses addresses) {
 
-    public GatewaySettings(
-            String host,
-            int port,
-            int ioThreads,
-            TlsFiles tls,
-            Times times,
-            Limits limits,
-            LoginBackoff.Settings backoff,
-            Pool pool,
-            boolean plaintext) {
-        this(
-                host,
-                port,
-                ioThreads,
-                tls,
-                times,
-                limits,
-                backoff,
-                pool,
-                plaintext,
-                new Addresses(AddressRanges.NONE, AddressRanges.NONE));
-    }
-
     /**
      * @param proxies the peers whose PROXY header is believed
      * @param administrators the clients that may use the admin console
@@ -76,27 +53,7 @@ public record GatewaySettings(
             Path backendCa,
             String backendName,
             Duration reloadInterval,
-            Optional<Supplier<PrivateKeyEntry>> operators) {
-
-        public TlsFiles(
-                Path serverCertificate,
-                Path serverKey,
-                Path clientCertificate,
-                Path clientKey,
-                Path backendCa,
-                String backendName,
-                Duration reloadInterval) {
-            this(
-                    serverCertificate,
-                    serverKey,
-                    clientCertificate,
-                    clientKey,
-                    backendCa,
-                    backendName,
-                    reloadInterval,
-                    Optional.empty());
-        }
-    }
+            Optional<Supplier<PrivateKeyEntry>> operators) {}
 
     /** @param idleTransaction zero for no limit */
     public record Times(
@@ -137,39 +94,13 @@ public record GatewaySettings(
             Duration linger,
             int preparedPerServer,
             long statementBytes,
-            Duration rememberRequests) {
+            Duration rememberRequests) {}
 
-        /** The constructor of an earlier release. */
-        public Pool(
-                int size,
-                Duration reserveDelay,
-                Duration checkoutTimeout,
-                Duration freezeTimeout,
-                Duration serverIdle,
-                Duration lifetime,
-                Duration linger,
-                int preparedPerServer,
-                long statementBytes) {
-            this(
-                    size,
-                    reserveDelay,
-                    checkoutTimeout,
-                    freezeTimeout,
-                    serverIdle,
-                    lifetime,
-                    linger,
-                    preparedPerServer,
-                    statementBytes,
-                    Duration.ofDays(1));
-        }
-    }
-
-    /** Reads the section {@code spg99.gateway}. */
-    public static GatewaySettings from(Config gateway) {
-        return from(gateway, Optional.empty());
-    }
-
-    /** @param operators see {@link TlsFiles} */
+    /**
+     * Reads the section {@code spg99.gateway}.
+     *
+     * @param operators see {@link TlsFiles}
+     */
     public static GatewaySettings from(Config gateway, Optional<Supplier<PrivateKeyEntry>> operators) {
         return new GatewaySettings(
                 gateway.getString("host"),

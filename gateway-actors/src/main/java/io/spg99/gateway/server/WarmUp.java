@@ -5,6 +5,7 @@ import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.ScramExchange;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,8 +66,9 @@ final class WarmUp {
 
     private static void checkPassword(TlsContexts tls, MockVerifiers mocks) {
         try {
-            ScramExchange exchange = new ScramExchange(mocks.of(""), tls.generated.endPoint(), "server");
-            exchange.first(ScramExchange.SCRAM, "n,,n=,r=client".getBytes(StandardCharsets.US_ASCII));
+            ScramExchange exchange =
+                    new ScramExchange(mocks.of(""), Optional.empty(), tls.generated.endPoint(), "server");
+            exchange.first(true, ScramExchange.SCRAM, "n,,n=,r=client".getBytes(StandardCharsets.US_ASCII));
             String proof = Base64.getEncoder().encodeToString(new byte[32]);
             exchange.last(("c=biws,r=clientserver,p=" + proof).getBytes(StandardCharsets.US_ASCII));
         } catch (ScramExchange.ScramException e) {

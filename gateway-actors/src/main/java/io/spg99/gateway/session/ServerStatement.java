@@ -75,8 +75,4 @@ public final class ServerStatement {
     public int effects() {
         return effects;
     }
-
-    public Statement verdict() {
-        return verdict;
-    }
 }

@@ -71,7 +71,7 @@ class CancelRelayTest {
     @Test
     void givenSessionOnAnotherNode_whenItsKeyComesHere_thenItIsAskedThereAndTheAnswerComesBack() throws Exception {
         List<Integer> asked = new CopyOnWriteArrayList<>();
-        ActorRef<CancelRelay.Command> relay = there.spawn(CancelRelay.create(TAG, (processId, secret) -> {
+        ActorRef<CancelRelay.Command> relay = there.spawn(CancelRelay.create(List.of(TAG), (processId, secret) -> {
             asked.add(processId);
             return CompletableFuture.completedFuture(secret == 5);
         }));

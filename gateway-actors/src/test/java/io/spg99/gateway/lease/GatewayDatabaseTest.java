@@ -3,6 +3,7 @@ package io.spg99.gateway.lease;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.testing.rules.IdleActors;
 import io.spg99.testing.rules.Slow;
 import java.time.Duration;
@@ -88,7 +89,7 @@ class GatewayDatabaseTest {
         }
 
         Session checkout() {
-            registry.tell(new GatewayRegistry.Checkout("db", this, 1, false));
+            registry.tell(new GatewayRegistry.Checkout("db", this, 1, false, ClusterClock.now()));
             return this;
         }
 
@@ -282,7 +283,7 @@ class GatewayDatabaseTest {
     @Test
     void givenUncountedSession_thenItIsNotCounted() {
         Session exporter = new Session();
-        registry.tell(new GatewayRegistry.Checkout("db", exporter, 0, true));
+        registry.tell(new GatewayRegistry.Checkout("db", exporter, 0, true, ClusterClock.now()));
         expectAcquire().tell(granted(2));
         exporter.expectLease(2);
         expectRenew(2, 0);
@@ -317,7 +318,7 @@ class GatewayDatabaseTest {
     @Test
     void givenAHealthCheckThatIsRefused_whenAClientHasComeMeanwhile_thenTheClientIsNot() {
         Session exporter = new Session();
-        registry.tell(new GatewayRegistry.Checkout("db", exporter, 0, true));
+        registry.tell(new GatewayRegistry.Checkout("db", exporter, 0, true, ClusterClock.now()));
         ActorRef<LeaseEvent> gateway = expectAcquire();
         Session client = new Session().checkout();
         expectAcquire();

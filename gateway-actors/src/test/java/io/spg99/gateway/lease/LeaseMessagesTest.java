@@ -22,7 +22,7 @@ class LeaseMessagesTest {
             List.of(
                             new CancelRelay.Cancel(7, -7, canceler),
                             new CancelRelay.Outcome(true),
-                            new LeaseCommand.Acquire("gw", replyTo),
+                            new LeaseCommand.Acquire("gw", false, Optional.empty(), replyTo),
                             new LeaseCommand.Acquire("gw", false, Optional.of(Instant.now()), replyTo),
                             new LeaseCommand.Renew("gw", 2, 5, 1, 3, replyTo),
                             new LeaseCommand.Unanswered("gw"),

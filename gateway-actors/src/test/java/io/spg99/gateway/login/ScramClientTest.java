@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.login.ScramExchange.ScramException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ScramClientTest {
@@ -18,14 +19,14 @@ class ScramClientTest {
     }
 
     private static ScramExchange server(String password) {
-        return new ScramExchange(ScramVerifier.of(password, SALT, 4096), new byte[0], "server");
+        return new ScramExchange(ScramVerifier.of(password, SALT, 4096), Optional.empty(), new byte[0], "server");
     }
 
     @Test
     void givenTheRightPassword_whenExchanged_thenEachSideKnowsThatTheOtherHasIt() throws Exception {
         ScramExchange server = server("pencil");
         ScramClient client = new ScramClient("pencil", "client");
-        String challenge = text(server.first(ScramExchange.SCRAM, client.first()));
+        String challenge = text(server.first(true, ScramExchange.SCRAM, client.first()));
         String proof = text(server.last(client.last(challenge)));
         assertTrue(client.isRight(proof));
         assertFalse(client.isRight("v=AAAA"));
@@ -36,7 +37,7 @@ class ScramClientTest {
     void givenAWrongPassword_whenExchanged_then28P01() throws Exception {
         ScramExchange server = server("pencil");
         ScramClient client = new ScramClient("pen", "client");
-        String challenge = text(server.first(ScramExchange.SCRAM, client.first()));
+        String challenge = text(server.first(true, ScramExchange.SCRAM, client.first()));
         byte[] proof = client.last(challenge);
         assertEquals(
                 "28P01",

@@ -8,6 +8,7 @@ import io.spg99.gateway.login.ScramExchange.ScramException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,10 @@ class ScramExchangeTest {
 
     private static ScramExchange exchange(String password) {
         return new ScramExchange(
-                ScramVerifier.of(password, Base64.getDecoder().decode(SALT), 4096), END_POINT, SERVER_NONCE);
+                ScramVerifier.of(password, Base64.getDecoder().decode(SALT), 4096),
+                Optional.empty(),
+                END_POINT,
+                SERVER_NONCE);
     }
 
     private static byte[] bytes(String text) {
@@ -38,7 +42,7 @@ class ScramExchangeTest {
 
     private static void assertFails(String sqlState, ScramExchange exchange, String mechanism, String... messages) {
         ScramException failure = assertThrows(ScramException.class, () -> {
-            exchange.first(mechanism, bytes(messages[0]));
+            exchange.first(true, mechanism, bytes(messages[0]));
             exchange.last(bytes(messages[1]));
         });
         assertEquals(sqlState, failure.sqlState());
@@ -50,7 +54,7 @@ class ScramExchangeTest {
 
         assertEquals(
                 "r=" + NONCE + ",s=" + SALT + ",i=4096",
-                text(exchange.first(ScramExchange.SCRAM, bytes(CLIENT_FIRST))));
+                text(exchange.first(true, ScramExchange.SCRAM, bytes(CLIENT_FIRST))));
         assertEquals(
                 "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=",
                 text(exchange.last(bytes("c=biws,r=" + NONCE + ",p=" + PROOF))));
@@ -66,7 +70,7 @@ class ScramExchangeTest {
         MockVerifiers mocks = new MockVerifiers(new SecureRandom());
         assertEquals(mocks.of("a").toStored(), mocks.of("a").toStored());
         assertFalse(mocks.of("a").toStored().equals(mocks.of("b").toStored()));
-        ScramExchange exchange = new ScramExchange(mocks.of("user"), END_POINT, SERVER_NONCE);
+        ScramExchange exchange = new ScramExchange(mocks.of("user"), Optional.empty(), END_POINT, SERVER_NONCE);
         assertFails("28P01", exchange, ScramExchange.SCRAM, CLIENT_FIRST, "c=biws,r=" + NONCE + ",p=" + PROOF);
     }
 
@@ -109,7 +113,8 @@ class ScramExchangeTest {
             random.nextBytes(noise);
             assertThrows(
                     ScramException.class,
-                    () -> new ScramExchange(verifier, END_POINT, SERVER_NONCE).first(ScramExchange.SCRAM, noise));
+                    () -> new ScramExchange(verifier, Optional.empty(), END_POINT, SERVER_NONCE)
+                            .first(true, ScramExchange.SCRAM, noise));
         }
     }
 

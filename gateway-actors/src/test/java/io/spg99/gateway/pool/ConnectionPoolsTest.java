@@ -88,7 +88,7 @@ class ConnectionPoolsTest {
     }
 
     private void acquire(String gateway, TestProbe<LeaseEvent> probe) {
-        gateway(new LeaseCommand.Acquire(gateway, probe.ref()));
+        gateway(new LeaseCommand.Acquire(gateway, false, Optional.empty(), probe.ref()));
     }
 
     private void renew(String gateway, int generation, int connections, TestProbe<LeaseEvent> probe) {

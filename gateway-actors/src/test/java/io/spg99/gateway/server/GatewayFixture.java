@@ -143,7 +143,7 @@ final class GatewayFixture {
     }
 
     static GatewaySettings settings(GatewayCertificates certificates, String overrides) {
-        return GatewaySettings.from(config(certificates, overrides));
+        return GatewaySettings.from(config(certificates, overrides), Optional.empty());
     }
 
     static Config config(GatewayCertificates certificates, String overrides) {
@@ -237,7 +237,15 @@ final class GatewayFixture {
                 TestPostgres.USER,
                 TestPostgres.USER,
                 new TenantDirectory.Database(
-                        "db-1", poolMode, Optional.of(BRANCH_VERIFIER), AddressRanges.NONE, false, true));
+                        "db-1",
+                        poolMode,
+                        Optional.of(BRANCH_VERIFIER),
+                        AddressRanges.NONE,
+                        false,
+                        true,
+                        PoolMode.SESSION,
+                        false,
+                        false));
         return user -> CompletableFuture.completedFuture(
                 user.equals(tenant.pgUser()) ? Optional.of(tenant) : Optional.empty());
     }
@@ -246,7 +254,20 @@ final class GatewayFixture {
         return new TenantDirectory.Tenant(
                 user,
                 VERIFIER.toStored(),
-                Map.of(TestPostgres.DATABASE, served, PARENT, new TenantDirectory.Database("db-0", served.poolMode())),
+                Map.of(
+                        TestPostgres.DATABASE,
+                        served,
+                        PARENT,
+                        new TenantDirectory.Database(
+                                "db-0",
+                                served.poolMode(),
+                                Optional.empty(),
+                                AddressRanges.NONE,
+                                false,
+                                false,
+                                PoolMode.SESSION,
+                                false,
+                                false)),
                 owner);
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class GatewaySettingsTest {
@@ -12,7 +13,7 @@ class GatewaySettingsTest {
     @Test
     void givenNoSettings_whenADatabaseWakes_thenTheNoticeComesAfter5SecondsAndTheWaitEndsAfter30() {
         GatewaySettings.Times times = GatewaySettings.from(
-                        ConfigFactory.defaultReference().getConfig("spg99.gateway"))
+                        ConfigFactory.defaultReference().getConfig("spg99.gateway"), Optional.empty())
                 .times();
 
         assertEquals(Duration.ofSeconds(5), times.wakeNotice());

@@ -62,20 +62,10 @@ public final class Autoscaler {
 
     /**
      * @param capacity of a profile
-     * @param current  profile of the writer
-     * @param samples  of this writer, oldest first, one a second
+     * @param current profile of the writer
+     * @param samples of this writer, oldest first, one a second
+     * @param cacheCanGrow whether a profile up to {@code max_profile} has a larger cache than the current one
      */
-    public static Decision decide(
-            AutoscalerSettings settings,
-            Tunables policy,
-            Function<Profile, Capacity> capacity,
-            Profile current,
-            List<LoadSample> samples,
-            Instant now) {
-        return decide(settings, policy, capacity, current, samples, now, true);
-    }
-
-    /** @param cacheCanGrow whether a profile up to {@code max_profile} has a larger cache than the current one */
     public static Decision decide(
             AutoscalerSettings settings,
             Tunables policy,

@@ -11,10 +11,4 @@ import java.time.Instant;
  * @param misses   blocks a second that reads waited for while the cache gave others back: it is too small for what is read
  * @param outOfMemory whether a statement failed for lack of memory
  */
-public record LoadSample(Instant at, double cpus, double memoryMb, int waiting, double misses, boolean outOfMemory) {
-
-    /** With enough memory for all statements. */
-    public LoadSample(Instant at, double cpus, double memoryMb, int waiting, double misses) {
-        this(at, cpus, memoryMb, waiting, misses, false);
-    }
-}
+public record LoadSample(Instant at, double cpus, double memoryMb, int waiting, double misses, boolean outOfMemory) {}

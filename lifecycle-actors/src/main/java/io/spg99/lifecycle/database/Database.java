@@ -132,11 +132,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * @param subscribed whether the reason is an enabled subscription
      */
     public record Start(boolean subscribed, ActorRef<DatabaseReply> replyTo)
-            implements LifecycleRequest, LifecycleMessage {
-        public Start(ActorRef<DatabaseReply> replyTo) {
-            this(false, replyTo);
-        }
-    }
+            implements LifecycleRequest, LifecycleMessage {}
 
     /** The catalog's time of the next scheduled job has come; answered at once. */
     public record JobsDue(Instant since, ActorRef<DatabaseReply> replyTo)
@@ -175,20 +171,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      */
     public record Delete(
             boolean force, boolean purge, boolean dropped, Optional<Instant> sentAt, ActorRef<DatabaseReply> replyTo)
-            implements LifecycleRequest, LifecycleMessage {
-
-        public Delete(boolean force, boolean purge, boolean dropped, ActorRef<DatabaseReply> replyTo) {
-            this(force, purge, dropped, Optional.empty(), replyTo);
-        }
-
-        public Delete(boolean force, boolean purge, ActorRef<DatabaseReply> replyTo) {
-            this(force, purge, false, replyTo);
-        }
-
-        public Delete(boolean force, ActorRef<DatabaseReply> replyTo) {
-            this(force, false, replyTo);
-        }
-    }
+            implements LifecycleRequest, LifecycleMessage {}
 
     /** See {@link Databases#undelete}. */
     public record Undelete(String name, String tenant, Instant deletedAt, ActorRef<DatabaseReply> replyTo)
@@ -207,12 +190,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * @param point the ID of the point that is to be created or deleted, which makes a repetition harmless
      */
     public record Points(PointRequest request, Optional<TimelineId> point, ActorRef<HistoryReply> replyTo)
-            implements HistoryRequest, LifecycleMessage {
-
-        public Points(PointRequest request, ActorRef<HistoryReply> replyTo) {
-            this(request, Optional.empty(), replyTo);
-        }
-    }
+            implements HistoryRequest, LifecycleMessage {}
 
     /** See {@link Histories#trial}. */
     public record Try(String id, Optional<String> build, ActorRef<HistoryReply> replyTo)
@@ -233,14 +211,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         public Restore {
             extensions = MessageBounds.first(extensions, MOST_EXTENSIONS);
         }
-
-        public Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo) {
-            this(from, extensions, Optional.empty(), replyTo);
-        }
-
-        public Restore(Copy from, ActorRef<DatabaseReply> replyTo) {
-            this(from, List.of(), replyTo);
-        }
     }
 
     /**
@@ -249,12 +219,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * @param timeline as in {@link Restore}
      */
     public record ChangeGroup(GroupMove move, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo)
-            implements LifecycleRequest, LifecycleMessage {
-
-        public ChangeGroup(GroupMove move, ActorRef<DatabaseReply> replyTo) {
-            this(move, Optional.empty(), replyTo);
-        }
-    }
+            implements LifecycleRequest, LifecycleMessage {}
 
     /** See {@link Histories#cancel}. */
     public record Cancel(String operationId, ActorRef<DatabaseReply> replyTo)
@@ -298,12 +263,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Movable(String databaseId, int generation, boolean stays, boolean lacksRoom)
             implements LifecycleMessage {
 
-        public Movable(String databaseId, int generation, boolean stays) {
-            this(databaseId, generation, stays, false);
-        }
-
         public Movable(String databaseId, int generation) {
-            this(databaseId, generation, false);
+            this(databaseId, generation, false, false);
         }
     }
 

@@ -68,11 +68,6 @@ public interface DatabaseCatalog {
     /** Saves that, of the roles in {@code scope}, exactly these may log in to a database beside its owner. */
     CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> logins);
 
-    /** Replaces all logins of a database. */
-    default CompletionStage<Done> logins(String databaseId, List<GenerationEvent.Login> logins) {
-        return logins(databaseId, LoginScope.ALL, logins);
-    }
-
     /**
      * Replaces all logins of a database, and completes when every Gateway checks passwords against them.
      *
@@ -80,7 +75,7 @@ public interface DatabaseCatalog {
      */
     default CompletionStage<Done> replaceLogins(
             String databaseId, String sourceId, List<GenerationEvent.Login> logins) {
-        return logins(databaseId, logins);
+        return logins(databaseId, LoginScope.ALL, logins);
     }
 
     /**

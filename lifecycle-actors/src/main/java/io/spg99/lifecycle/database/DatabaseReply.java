@@ -19,12 +19,7 @@ public sealed interface DatabaseReply extends LifecycleMessage {
      * @param sequence number of the event that {@code view} was made after
      * @param operation the branch, restore or move that the request has begun
      */
-    record Accepted(DatabaseView view, long sequence, Optional<LongOperation> operation) implements DatabaseReply {
-
-        public Accepted(DatabaseView view, long sequence) {
-            this(view, sequence, Optional.empty());
-        }
-    }
+    record Accepted(DatabaseView view, long sequence, Optional<LongOperation> operation) implements DatabaseReply {}
 
     /**
      * @param keptFor  how long a deletion by the API would keep the data
@@ -43,21 +38,8 @@ public sealed interface DatabaseReply extends LifecycleMessage {
             jobs = List.copyOf(jobs);
         }
 
-        public Described(
-                DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery, List<String> jobs) {
-            this(view, keptFor, recovery, jobs, Optional.empty());
-        }
-
-        public Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery) {
-            this(view, keptFor, recovery, List.of());
-        }
-
-        public Described(DatabaseView view, Optional<Duration> keptFor) {
-            this(view, keptFor, Optional.empty());
-        }
-
         public Described(DatabaseView view) {
-            this(view, Optional.empty());
+            this(view, Optional.empty(), Optional.empty(), List.of(), Optional.empty());
         }
     }
 

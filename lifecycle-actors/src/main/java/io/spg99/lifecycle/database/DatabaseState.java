@@ -123,108 +123,6 @@ public sealed interface DatabaseState extends LifecycleMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DuePoint> duePoint)
             implements DatabaseState {
 
-        /** A database for which no scheduled restore point is due. */
-        public Existing(
-                Lifecycle lifecycle,
-                DatabaseSpec spec,
-                Optional<BaseMade> base,
-                int generation,
-                Optional<WriterAddress> writer,
-                int configured,
-                int failures,
-                Optional<String> lastError,
-                Instant createdAt,
-                Optional<Instant> lastUsed,
-                Optional<Scaling> scale,
-                Optional<Measures> known,
-                Optional<Timelines> past,
-                Optional<Deletion> deletion,
-                Optional<Instant> jobsOnSince) {
-            this(
-                    lifecycle,
-                    spec,
-                    base,
-                    generation,
-                    writer,
-                    configured,
-                    failures,
-                    lastError,
-                    createdAt,
-                    lastUsed,
-                    scale,
-                    known,
-                    past,
-                    deletion,
-                    jobsOnSince,
-                    Optional.empty());
-        }
-
-        /** A database whose jobs were never turned on again. */
-        public Existing(
-                Lifecycle lifecycle,
-                DatabaseSpec spec,
-                Optional<BaseMade> base,
-                int generation,
-                Optional<WriterAddress> writer,
-                int configured,
-                int failures,
-                Optional<String> lastError,
-                Instant createdAt,
-                Optional<Instant> lastUsed,
-                Optional<Scaling> scale,
-                Optional<Measures> known,
-                Optional<Timelines> past,
-                Optional<Deletion> deletion) {
-            this(
-                    lifecycle,
-                    spec,
-                    base,
-                    generation,
-                    writer,
-                    configured,
-                    failures,
-                    lastError,
-                    createdAt,
-                    lastUsed,
-                    scale,
-                    known,
-                    past,
-                    deletion,
-                    Optional.empty());
-        }
-
-        /** A database that was never deleted. */
-        public Existing(
-                Lifecycle lifecycle,
-                DatabaseSpec spec,
-                Optional<BaseMade> base,
-                int generation,
-                Optional<WriterAddress> writer,
-                int configured,
-                int failures,
-                Optional<String> lastError,
-                Instant createdAt,
-                Optional<Instant> lastUsed,
-                Optional<Scaling> scale,
-                Optional<Measures> known,
-                Optional<Timelines> past) {
-            this(
-                    lifecycle,
-                    spec,
-                    base,
-                    generation,
-                    writer,
-                    configured,
-                    failures,
-                    lastError,
-                    createdAt,
-                    lastUsed,
-                    scale,
-                    known,
-                    past,
-                    Optional.empty());
-        }
-
         /** Asleep, with a timeline that exists already. */
         static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
             return first(Lifecycle.STOPPED, spec, Optional.of(BaseMade.of(base, at)), generation, at);
@@ -242,6 +140,9 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     0,
                     Optional.empty(),
                     at,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),

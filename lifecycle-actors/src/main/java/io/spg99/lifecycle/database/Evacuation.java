@@ -169,16 +169,18 @@ public final class Evacuation {
             case Timer timer -> onTimer(timer);
         }
         if (!(message instanceof Answered)) {
-            exchange.tell(new NodeStateExchange.Told(new NodeState(
-                    name,
-                    host,
-                    mode == Intake.OPEN,
-                    shards.size(),
-                    offered(),
-                    hosted,
-                    states.ownBuilds(),
-                    states.memoryHere().map(MemoryLedger::room),
-                    states.hasLightUseHere())));
+            exchange.tell(new NodeStateExchange.Told(
+                    new NodeState(
+                            name,
+                            host,
+                            mode == Intake.OPEN,
+                            shards.size(),
+                            offered(),
+                            hosted,
+                            states.ownBuilds(),
+                            states.memoryHere().map(MemoryLedger::room),
+                            states.hasLightUseHere()),
+                    null));
         }
         return Behaviors.same();
     }

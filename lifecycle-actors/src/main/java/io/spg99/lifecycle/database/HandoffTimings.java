@@ -36,36 +36,6 @@ public record HandoffTimings(
         Duration cooldown,
         Duration takeoverStall) {
 
-    /** A released constructor, from before standbys. */
-    public HandoffTimings(
-            Duration prepareLimit,
-            long lagLimitBytes,
-            Duration answerLimit,
-            Duration longestTransaction,
-            Duration drainLimit,
-            Duration freezeLimit,
-            Duration stopLimit,
-            Duration switchLimit,
-            Duration retryMin,
-            Duration retryMax,
-            int maxFailures,
-            Duration cooldown) {
-        this(
-                prepareLimit,
-                lagLimitBytes,
-                answerLimit,
-                longestTransaction,
-                drainLimit,
-                freezeLimit,
-                stopLimit,
-                switchLimit,
-                retryMin,
-                retryMax,
-                maxFailures,
-                cooldown,
-                switchLimit);
-    }
-
     /** Reads {@code spg99.lifecycle.handoff}. */
     public static HandoffTimings from(Config root) {
         Config config = root.getConfig("spg99.lifecycle.handoff");

@@ -13,12 +13,7 @@ import java.util.List;
 public sealed interface HistoryReply extends LifecycleMessage {
 
     /** @param beforeMask the moment has rows that the script which the branch's parent requires has not masked */
-    record Located(Source source, boolean beforeMask) implements HistoryReply {
-
-        public Located(Source source) {
-            this(source, false);
-        }
-    }
+    record Located(Source source, boolean beforeMask) implements HistoryReply {}
 
     record Shown(History history) implements HistoryReply {}
 

@@ -30,50 +30,6 @@ public record HistoryServices(
         Optional<RoutineCommits> routineCommits,
         Function<Instant, DeletionTime> deletionTime) {
 
-    /** Knows no gaps in time. */
-    public HistoryServices(
-            TimelineHistories timelines,
-            int recovery,
-            Supplier<Optional<String>> whyNoSeals,
-            StorageLags lags,
-            Predicate<SafekeeperGroup> isRunning,
-            DeletionPolicy deletions,
-            Optional<RoutineCommits> routineCommits) {
-        this(timelines, recovery, whyNoSeals, lags, isRunning, deletions, routineCommits, DeletionTime::of);
-    }
-
-    /** For the databases of tenants. */
-    public HistoryServices(
-            TimelineHistories timelines,
-            int recovery,
-            Supplier<Optional<String>> whyNoSeals,
-            StorageLags lags,
-            Predicate<SafekeeperGroup> isRunning,
-            DeletionPolicy deletions) {
-        this(timelines, recovery, whyNoSeals, lags, isRunning, deletions, Optional.empty());
-    }
-
-    /** Keeps no deleted database. */
-    public HistoryServices(
-            TimelineHistories timelines,
-            int recovery,
-            Supplier<Optional<String>> whyNoSeals,
-            StorageLags lags,
-            Predicate<SafekeeperGroup> isRunning) {
-        this(timelines, recovery, whyNoSeals, lags, isRunning, DeletionPolicy.FINAL);
-    }
-
-    /** Takes every group for running. */
-    public HistoryServices(
-            TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals, StorageLags lags) {
-        this(timelines, recovery, whyNoSeals, lags, group -> true);
-    }
-
-    /** Without metrics. */
-    public HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {
-        this(timelines, recovery, whyNoSeals, StorageLags.unbound());
-    }
-
     public HistoryServices with(DeletionPolicy policy) {
         return new HistoryServices(
                 timelines, recovery, whyNoSeals, lags, isRunning, policy, routineCommits, deletionTime);
@@ -90,6 +46,14 @@ public record HistoryServices(
 
     /** Returns services that refuse every request, as if no Pageserver could ever be reached. */
     static HistoryServices none() {
-        return new HistoryServices(new NoHistories(), 0, () -> Optional.of(NoHistories.REASON));
+        return new HistoryServices(
+                new NoHistories(),
+                0,
+                () -> Optional.of(NoHistories.REASON),
+                StorageLags.unbound(),
+                group -> true,
+                DeletionPolicy.FINAL,
+                Optional.empty(),
+                DeletionTime::of);
     }
 }

@@ -84,13 +84,7 @@ public sealed interface InternalMessage extends Database.Command {
             int connections,
             Optional<String> trouble,
             Optional<String> heldBack)
-            implements InternalMessage {
-
-        public ReplicaStatus(
-                ActorRef<?> from, int running, Optional<Duration> lag, int connections, Optional<String> trouble) {
-            this(from, running, lag, connections, trouble, Optional.empty());
-        }
-    }
+            implements InternalMessage {}
 
     record QuorumTerminated(ActorRef<QuorumCommand> dead) implements InternalMessage {}
 
@@ -111,12 +105,7 @@ public sealed interface InternalMessage extends Database.Command {
      * @param keeps the result of {@link DeletionPolicy#reserve}
      */
     record DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, boolean dropped, Outcome<Boolean> keeps)
-            implements InternalMessage {
-
-        public DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, Outcome<Boolean> keeps) {
-            this(replyTo, false, keeps);
-        }
-    }
+            implements InternalMessage {}
 
     /** The pools' activity just after {@code generation} was lost, or while the quorum was unreachable. */
     record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements InternalMessage {}

@@ -40,42 +40,6 @@ public record NodeState(
         builds = Set.copyOf(builds);
     }
 
-    /** Without its use. */
-    public NodeState(
-            String name,
-            ActorRef<GenerationHost.Request> host,
-            boolean open,
-            int shards,
-            Set<String> offered,
-            Set<HostedRun> hosted,
-            Set<String> builds,
-            Optional<Room> room) {
-        this(name, host, open, shards, offered, hosted, builds, room, false);
-    }
-
-    /** Without its memory. */
-    public NodeState(
-            String name,
-            ActorRef<GenerationHost.Request> host,
-            boolean open,
-            int shards,
-            Set<String> offered,
-            Set<HostedRun> hosted,
-            Set<String> builds) {
-        this(name, host, open, shards, offered, hosted, builds, Optional.empty());
-    }
-
-    /** Without builds. */
-    public NodeState(
-            String name,
-            ActorRef<GenerationHost.Request> host,
-            boolean open,
-            int shards,
-            Set<String> offered,
-            Set<HostedRun> hosted) {
-        this(name, host, open, shards, offered, hosted, Set.of());
-    }
-
     NodeState withHosted(Collection<HostedRun> runs) {
         return new NodeState(name, host, open, shards, offered, Set.copyOf(runs), builds, room, hasLightUse);
     }

@@ -41,11 +41,7 @@ final class NodeStateExchange {
      *
      * @param part null for the state of this node
      */
-    record Told(NodeState state, @Nullable MessagePart part) implements Message, LifecycleMessage {
-        Told(NodeState state) {
-            this(state, null);
-        }
-    }
+    record Told(NodeState state, @Nullable MessagePart part) implements Message, LifecycleMessage {}
 
     private record Listed(Set<ActorRef<Message>> reachable, Set<ActorRef<Message>> all) implements Message {}
 

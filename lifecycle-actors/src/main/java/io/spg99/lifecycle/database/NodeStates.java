@@ -38,29 +38,11 @@ public final class NodeStates implements PeerNodes {
 
     private volatile BooleanSupplier ownLightUse = () -> false;
 
-    /** For a node without PostgreSQL builds. */
-    public NodeStates() {
-        this(Set::of);
-    }
-
-    /** @param ownBuilds returns the names of this node's PostgreSQL builds, without blocking */
-    public NodeStates(Supplier<Set<String>> ownBuilds) {
-        this(ownBuilds, Optional.empty());
-    }
-
-    public NodeStates(Supplier<Set<String>> ownBuilds, Optional<MemoryLedger> ownMemory) {
-        this(ownBuilds, ownMemory, (node, build) -> false);
-    }
-
-    /** @param declaresBuild says, without blocking, whether a node that sends no state has a build */
-    public NodeStates(
-            Supplier<Set<String>> ownBuilds,
-            Optional<MemoryLedger> ownMemory,
-            BiPredicate<Address, String> declaresBuild) {
-        this(ownBuilds, ownMemory, declaresBuild, node -> false);
-    }
-
-    /** @param knowsProbes says, without blocking, whether a node has format 14 */
+    /**
+     * @param ownBuilds returns the names of this node's PostgreSQL builds, without blocking
+     * @param declaresBuild says, without blocking, whether a node that sends no state has a build
+     * @param knowsProbes says, without blocking, whether a node has format 14
+     */
     public NodeStates(
             Supplier<Set<String>> ownBuilds,
             Optional<MemoryLedger> ownMemory,

@@ -25,18 +25,6 @@ public record Scaling(
         Optional<String> failure,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) int standby) {
 
-    /** A database that never had a standby. */
-    public Scaling(
-            ScaleState state,
-            Optional<Profile> running,
-            Optional<Profile> chosen,
-            Optional<String> choice,
-            int candidate,
-            Optional<Profile> preparing,
-            Optional<String> failure) {
-        this(state, running, chosen, choice, candidate, preparing, failure, 0);
-    }
-
     static final Scaling INITIAL = new Scaling(
             ScaleState.STEADY,
             Optional.empty(),
@@ -44,7 +32,8 @@ public record Scaling(
             Optional.empty(),
             0,
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            0);
 
     Scaling to(ScaleState next) {
         return new Scaling(

@@ -30,17 +30,6 @@ public record SchedulerServices(
         Counter failed,
         Function<String, CompletionStage<?>> awaitListeners) {
 
-    /** Makes services without Gateways. */
-    public SchedulerServices(
-            StartQueue wakes,
-            BooleanSupplier clientsWait,
-            Supplier<CompletionStage<?>> requireFormat,
-            Timer delay,
-            Counter succeeded,
-            Counter failed) {
-        this(wakes, clientsWait, requireFormat, delay, succeeded, failed, id -> CompletableFuture.completedStage(true));
-    }
-
     public SchedulerServices withListeners(Function<String, CompletionStage<?>> await) {
         return new SchedulerServices(wakes, clientsWait, requireFormat, delay, succeeded, failed, await);
     }
@@ -57,7 +46,7 @@ public record SchedulerServices(
     }
 
     /** Returns services whose metrics nobody reads. */
-    static SchedulerServices unmeasured() {
+    public static SchedulerServices unmeasured() {
         return of(1, () -> false, () -> CompletableFuture.completedStage(true), new SimpleMeterRegistry());
     }
 
@@ -74,7 +63,8 @@ public record SchedulerServices(
                         .description("time from the due time of a scheduled job to the start of its run")
                         .register(meters),
                 runs("succeeded", meters),
-                runs("failed", meters));
+                runs("failed", meters),
+                id -> CompletableFuture.completedStage(true));
     }
 
     private static Counter runs(String outcome, MeterRegistry meters) {

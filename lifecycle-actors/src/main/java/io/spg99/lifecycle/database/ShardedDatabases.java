@@ -80,7 +80,8 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     private final CompletableFuture<DatabaseServices> hosted = new CompletableFuture<>();
 
     /** Knows no node until this one runs databases. */
-    private volatile NodeStates states = new NodeStates();
+    private volatile NodeStates states =
+            new NodeStates(Set::of, Optional.empty(), (node, build) -> false, node -> false);
 
     /** The databases whose latest request from this node has timed out. */
     private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
@@ -95,12 +96,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
         this.askTimeout = system.settings().config().getDuration("spg99.lifecycle.ask-timeout");
     }
 
-    /** On a node with role {@link #ROLE}: Database actors run here. */
-    public static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services) {
-        return host(system, services, new NodeStates());
-    }
-
-    /** @param states decide where shards go */
+    /**
+     * On a node with role {@link #ROLE}: Database actors run here.
+     *
+     * @param states decide where shards go
+     */
     public static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services, NodeStates states) {
         ShardedDatabases databases = join(system);
         databases.host(services, states);
@@ -208,7 +208,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> start(String databaseId) {
-        return askRepeatable(databaseId, Database.Start::new, askTimeout);
+        return askRepeatable(databaseId, replyTo -> new Database.Start(false, replyTo), askTimeout);
     }
 
     @Override
@@ -314,7 +314,8 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     private CompletionStage<HistoryReply> askPoints(String databaseId, PointRequest request) {
-        return askHistory(databaseId, replyTo -> new Database.Points(request, replyTo), createTimeout);
+        return askHistory(
+                databaseId, replyTo -> new Database.Points(request, Optional.empty(), replyTo), createTimeout);
     }
 
     /** Looks the point up first, so that a repetition neither reports it as missing nor deletes a later one of its name. */

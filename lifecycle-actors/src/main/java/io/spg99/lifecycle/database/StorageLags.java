@@ -25,11 +25,7 @@ public final class StorageLags {
      * @param unarchivedSince the time of the oldest commit that object storage lacks
      * @param recovery        the estimated time of a recovery
      */
-    public record Lag(long snapshotBytes, Optional<Instant> unarchivedSince, Optional<Duration> recovery) {
-        public Lag(long snapshotBytes, Optional<Instant> unarchivedSince) {
-            this(snapshotBytes, unarchivedSince, Optional.empty());
-        }
-    }
+    public record Lag(long snapshotBytes, Optional<Instant> unarchivedSince, Optional<Duration> recovery) {}
 
     private static final String SAFEKEEPER_LAG = "spg99.safekeeper.lag.bytes";
 
@@ -45,12 +41,10 @@ public final class StorageLags {
 
     private volatile Optional<MeterRegistry> registry = Optional.empty();
 
-    /** @param walForSnapshot the bytes of WAL after which the Pageserver makes a snapshot */
-    public StorageLags(Clock clock, long walForSnapshot) {
-        this(clock, walForSnapshot, new DatabaseProblems());
-    }
-
-    /** @param problems are shared with the node's health checks */
+    /**
+     * @param walForSnapshot the bytes of WAL after which the Pageserver makes a snapshot
+     * @param problems are shared with the node's health checks
+     */
     public StorageLags(Clock clock, long walForSnapshot, DatabaseProblems problems) {
         this.problems = problems;
         this.clock = clock;
@@ -60,7 +54,7 @@ public final class StorageLags {
 
     /** For actors whose lags no registry shows. */
     static StorageLags unbound() {
-        return new StorageLags(Clock.systemUTC(), 0);
+        return new StorageLags(Clock.systemUTC(), 0, new DatabaseProblems());
     }
 
     public void bindTo(MeterRegistry meters) {
@@ -91,11 +85,6 @@ public final class StorageLags {
                         .register(meters);
             }
         }
-    }
-
-    /** Like {@link #quorumReporter(SafekeeperGroup)}, for a timeline of the first group. */
-    public Consumer<Map<SafekeeperId, Long>> quorumReporter() {
-        return quorumReporter(SafekeeperGroup.FIRST);
     }
 
     /** Returns the consumer of one WAL quorum's lags in bytes. An empty map removes that quorum from the gauges. */

@@ -33,20 +33,6 @@ public record StoredDatabase(
         List<TimelineId> pending,
         List<Fact> replication) {
 
-    public StoredDatabase(
-            Optional<Base> base,
-            List<TimelineId> timelines,
-            Lsn knownEnd,
-            boolean deleting,
-            List<StoredTimeline> contents,
-            List<TimelineId> pending) {
-        this(base, timelines, knownEnd, deleting, contents, pending, List.of());
-    }
-
-    public StoredDatabase(Optional<Base> base, List<TimelineId> timelines, Lsn knownEnd, boolean deleting) {
-        this(base, timelines, knownEnd, deleting, List.of(), List.of());
-    }
-
     public StoredDatabase {
         timelines = List.copyOf(timelines);
         contents = List.copyOf(contents);
@@ -79,7 +65,14 @@ public record StoredDatabase(
     public static StoredDatabase replay(List<Object> entries) {
         DatabaseState state = stateAfter(entries);
         if (!(state instanceof Existing database)) {
-            return new StoredDatabase(Optional.empty(), List.of(), Lsn.ZERO, state instanceof DatabaseState.Gone);
+            return new StoredDatabase(
+                    Optional.empty(),
+                    List.of(),
+                    Lsn.ZERO,
+                    state instanceof DatabaseState.Gone,
+                    List.of(),
+                    List.of(),
+                    List.of());
         }
         Measures known = database.measures();
         Lsn archived = known.archive().map(Measures.Archive::end).orElse(Lsn.ZERO);

@@ -66,6 +66,9 @@ public record Timelines(
             Optional.empty(),
             List.of(),
             List.of(),
+            Optional.empty(),
+            List.of(),
+            Optional.empty(),
             Optional.empty());
 
     /**
@@ -89,10 +92,6 @@ public record Timelines(
             boolean current,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean cancelled) {
 
-        public Failure(String timelineId, String reason, boolean current) {
-            this(timelineId, reason, current, false);
-        }
-
         Failure outdated() {
             return new Failure(timelineId, reason, false, cancelled);
         }
@@ -102,58 +101,6 @@ public record Timelines(
         former = List.copyOf(former);
         abandoned = List.copyOf(abandoned);
         points = List.copyOf(points);
-    }
-
-    public Timelines(
-            int firstGeneration,
-            int recovery,
-            Optional<Instant> replacedAt,
-            Optional<Instant> branchedAt,
-            Optional<Lsn> branchedLsn,
-            Optional<RestoreStarted> restoring,
-            List<Former> former,
-            List<String> abandoned,
-            Optional<BroughtBack> broughtBackByBranch) {
-        this(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                restoring,
-                former,
-                abandoned,
-                broughtBackByBranch,
-                List.of(),
-                Optional.empty());
-    }
-
-    /** No restore has failed. */
-    public Timelines(
-            int firstGeneration,
-            int recovery,
-            Optional<Instant> replacedAt,
-            Optional<Instant> branchedAt,
-            Optional<Lsn> branchedLsn,
-            Optional<RestoreStarted> restoring,
-            List<Former> former,
-            List<String> abandoned,
-            Optional<BroughtBack> broughtBackByBranch,
-            List<RestorePoint> points,
-            Optional<Lsn> maskedFrom) {
-        this(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                restoring,
-                former,
-                abandoned,
-                broughtBackByBranch,
-                points,
-                maskedFrom,
-                Optional.empty());
     }
 
     Timelines begun(TimelineBegun event) {
@@ -205,7 +152,8 @@ public record Timelines(
                 abandoned,
                 Optional.empty(),
                 points,
-                maskedFrom);
+                maskedFrom,
+                Optional.empty());
     }
 
     Timelines without(String timelineId) {

@@ -52,9 +52,6 @@ public interface MeterStore {
     /** Writes all of it or nothing. One that is written already counts as written. */
     CompletionStage<Done> write(Batch batch);
 
-    /** To be done every minute: notes how much is stored, forgets what is old, looks at the plan's limits. */
-    CompletionStage<Done> tidy();
-
     /** Why no database may wake now, for the one who wants it; empty if they may. As of the last look. */
     Optional<String> exhausted();
 }

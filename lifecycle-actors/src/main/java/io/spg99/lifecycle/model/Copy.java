@@ -27,35 +27,17 @@ public record Copy(
         Optional<Duration> maxPause,
         Optional<Boolean> keepsSlots) {
 
-    /** The pause has no limit. */
-    public Copy(
-            Source source,
-            boolean keepPasswords,
-            Optional<String> build,
-            Optional<Preparation> preparation,
-            Optional<GroupMove> groupMove,
-            Optional<Boolean> template) {
-        this(source, keepPasswords, build, preparation, groupMove, template, Optional.empty(), Optional.empty());
-    }
-
-    /** The source is no template. */
-    public Copy(
-            Source source,
-            boolean keepPasswords,
-            Optional<String> build,
-            Optional<Preparation> preparation,
-            Optional<GroupMove> groupMove) {
-        this(source, keepPasswords, build, preparation, groupMove, Optional.empty());
-    }
-
-    /** The copy is no move to another group. */
-    public Copy(Source source, boolean keepPasswords, Optional<String> build, Optional<Preparation> preparation) {
-        this(source, keepPasswords, build, preparation, Optional.empty());
-    }
-
     /** The copy has the source's rows unchanged. */
     public Copy(Source source, boolean keepPasswords, Optional<String> build) {
-        this(source, keepPasswords, build, Optional.empty());
+        this(
+                source,
+                keepPasswords,
+                build,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** The copy keeps the source's build. */
@@ -64,7 +46,15 @@ public record Copy(
     }
 
     public static Copy ofTemplate(Source source) {
-        return new Copy(source, true, Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(true));
+        return new Copy(
+                source,
+                true,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(true),
+                Optional.empty(),
+                Optional.empty());
     }
 
     public Copy with(Optional<Preparation> changed) {

@@ -29,17 +29,4 @@ public record DatabaseChange(
 
     /** The beginning of the reason for which a branch is deleted when its creation has failed. */
     public static final String BRANCH_FAILED = "the branch cannot be created: ";
-
-    /** The change belongs to no long operation. */
-    public DatabaseChange(
-            Instant at,
-            String kind,
-            String databaseId,
-            String tenant,
-            String name,
-            String from,
-            String to,
-            String reason) {
-        this(at, kind, databaseId, tenant, name, from, to, reason, Optional.empty());
-    }
 }

@@ -28,33 +28,6 @@ public record DatabaseSpec(
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Copy> from,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> build) {
 
-    /** No build was chosen. */
-    public DatabaseSpec(
-            String databaseId,
-            String name,
-            String tenantId,
-            String tenant,
-            String roleName,
-            Profile size,
-            String timelineId,
-            Tunables tunables,
-            Optional<Copy> from) {
-        this(databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, from, Optional.empty());
-    }
-
-    /** An empty database. */
-    public DatabaseSpec(
-            String databaseId,
-            String name,
-            String tenantId,
-            String tenant,
-            String roleName,
-            Profile size,
-            String timelineId,
-            Tunables tunables) {
-        this(databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, Optional.empty());
-    }
-
     public DatabaseSpec withTimeline(String changed) {
         return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, changed, tunables, from, build);
     }

@@ -54,17 +54,6 @@ public record History(
         public Restore {
             preparedTransactions = List.copyOf(preparedTransactions);
         }
-
-        public Restore(
-                String kind,
-                Instant at,
-                String database,
-                Optional<Instant> toTime,
-                String toLsn,
-                Optional<String> undoLsn,
-                List<String> preparedTransactions) {
-            this(kind, at, database, toTime, toLsn, undoLsn, preparedTransactions, Optional.empty());
-        }
     }
 
     /**
@@ -77,10 +66,6 @@ public record History(
 
         public Commit {
             changes = List.copyOf(changes);
-        }
-
-        public Commit(Instant at, String beforeLsn, String role, List<Change> changes, int omittedChanges) {
-            this(at, beforeLsn, role, changes, omittedChanges, false);
         }
     }
 

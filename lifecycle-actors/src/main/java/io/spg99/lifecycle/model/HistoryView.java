@@ -62,197 +62,10 @@ public record HistoryView(
         restoring = Objects.requireNonNullElse(restoring, false);
     }
 
-    /** Of a database for which no scheduled restore point is due. */
-    public HistoryView(
-            Optional<String> parent,
-            Optional<String> parentId,
-            Optional<Instant> branchedAt,
-            Optional<String> branchedLsn,
-            String historyRetention,
-            Optional<Instant> expiresAt,
-            Optional<Instant> archivedAt,
-            Optional<String> archivedLsn,
-            long archiveLagSeconds,
-            Optional<Long> historyBytes,
-            Boolean restoring,
-            Optional<Instant> historyDueAt,
-            Optional<Long> liveBytes,
-            Optional<BroughtBack> broughtBack,
-            Optional<String> postgresBuild,
-            Optional<PreparedView> prepared,
-            Optional<Instant> deletedAt,
-            Optional<Instant> purgeAt) {
-        this(
-                parent,
-                parentId,
-                branchedAt,
-                branchedLsn,
-                historyRetention,
-                expiresAt,
-                archivedAt,
-                archivedLsn,
-                archiveLagSeconds,
-                historyBytes,
-                restoring,
-                historyDueAt,
-                liveBytes,
-                broughtBack,
-                postgresBuild,
-                prepared,
-                deletedAt,
-                purgeAt,
-                Optional.empty());
-    }
-
-    /** Of a database that is not deleted. */
-    public HistoryView(
-            Optional<String> parent,
-            Optional<String> parentId,
-            Optional<Instant> branchedAt,
-            Optional<String> branchedLsn,
-            String historyRetention,
-            Optional<Instant> expiresAt,
-            Optional<Instant> archivedAt,
-            Optional<String> archivedLsn,
-            long archiveLagSeconds,
-            Optional<Long> historyBytes,
-            Boolean restoring,
-            Optional<Instant> historyDueAt,
-            Optional<Long> liveBytes,
-            Optional<BroughtBack> broughtBack,
-            Optional<String> postgresBuild,
-            Optional<PreparedView> prepared) {
-        this(
-                parent,
-                parentId,
-                branchedAt,
-                branchedLsn,
-                historyRetention,
-                expiresAt,
-                archivedAt,
-                archivedLsn,
-                archiveLagSeconds,
-                historyBytes,
-                restoring,
-                historyDueAt,
-                liveBytes,
-                broughtBack,
-                postgresBuild,
-                prepared,
-                Optional.empty(),
-                Optional.empty());
-    }
-
-    /** Of a database that was not prepared. */
-    public HistoryView(
-            Optional<String> parent,
-            Optional<String> parentId,
-            Optional<Instant> branchedAt,
-            Optional<String> branchedLsn,
-            String historyRetention,
-            Optional<Instant> expiresAt,
-            Optional<Instant> archivedAt,
-            Optional<String> archivedLsn,
-            long archiveLagSeconds,
-            Optional<Long> historyBytes,
-            Boolean restoring,
-            Optional<Instant> historyDueAt,
-            Optional<Long> liveBytes,
-            Optional<BroughtBack> broughtBack,
-            Optional<String> postgresBuild) {
-        this(
-                parent,
-                parentId,
-                branchedAt,
-                branchedLsn,
-                historyRetention,
-                expiresAt,
-                archivedAt,
-                archivedLsn,
-                archiveLagSeconds,
-                historyBytes,
-                restoring,
-                historyDueAt,
-                liveBytes,
-                broughtBack,
-                postgresBuild,
-                Optional.empty());
-    }
-
-    /** Without the build. */
-    public HistoryView(
-            Optional<String> parent,
-            Optional<String> parentId,
-            Optional<Instant> branchedAt,
-            Optional<String> branchedLsn,
-            String historyRetention,
-            Optional<Instant> expiresAt,
-            Optional<Instant> archivedAt,
-            Optional<String> archivedLsn,
-            long archiveLagSeconds,
-            Optional<Long> historyBytes,
-            Boolean restoring,
-            Optional<Instant> historyDueAt,
-            Optional<Long> liveBytes,
-            Optional<BroughtBack> broughtBack) {
-        this(
-                parent,
-                parentId,
-                branchedAt,
-                branchedLsn,
-                historyRetention,
-                expiresAt,
-                archivedAt,
-                archivedLsn,
-                archiveLagSeconds,
-                historyBytes,
-                restoring,
-                historyDueAt,
-                liveBytes,
-                broughtBack,
-                Optional.empty());
-    }
-
-    /** Without the size of the live data, and with nothing brought back. */
-    public HistoryView(
-            Optional<String> parent,
-            Optional<String> parentId,
-            Optional<Instant> branchedAt,
-            Optional<String> branchedLsn,
-            String historyRetention,
-            Optional<Instant> expiresAt,
-            Optional<Instant> archivedAt,
-            Optional<String> archivedLsn,
-            long archiveLagSeconds,
-            Optional<Long> historyBytes,
-            Boolean restoring,
-            Optional<Instant> historyDueAt) {
-        this(
-                parent,
-                parentId,
-                branchedAt,
-                branchedLsn,
-                historyRetention,
-                expiresAt,
-                archivedAt,
-                archivedLsn,
-                archiveLagSeconds,
-                historyBytes,
-                restoring,
-                historyDueAt,
-                Optional.empty(),
-                Optional.empty());
-    }
-
     public boolean hasOverduePoint(Instant now) {
         return nextPointAt
                 .filter(due -> due.plus(POINT_OVERDUE_AFTER).isBefore(now))
                 .isPresent();
-    }
-
-    /** Of a database of which nothing is known but what it was asked to be. */
-    public static HistoryView of(Retention retention, Optional<Source> from) {
-        return of(retention, from, Optional.empty(), Optional.empty());
     }
 
     static HistoryView of(
@@ -274,6 +87,9 @@ public record HistoryView(
                 Optional.empty(),
                 build.or(() ->
                         from.flatMap(source -> ImageKeys.buildOf(source.base().image()))),
-                preparation.map(PreparedView::of));
+                preparation.map(PreparedView::of),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 }

@@ -12,8 +12,6 @@ public final class IdleTimeout {
     public static final Duration NEVER = Duration.ZERO;
     public static final Duration DEFAULT =
             parse(DatabaseSetting.IDLE_TIMEOUT.defaultValue()).orElseThrow();
-    public static final Duration MIN = ValueType.Timeout.MIN;
-    public static final Duration MAX = ValueType.Timeout.MAX;
 
     /** What a text must look like, for error messages. */
     public static final String RULE =

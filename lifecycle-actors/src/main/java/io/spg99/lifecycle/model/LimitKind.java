@@ -17,14 +17,6 @@ public enum LimitKind {
         this.setting = setting;
     }
 
-    public String field() {
-        return setting.field();
-    }
-
-    public String rule() {
-        return "must be " + type().rule();
-    }
-
     public Optional<Long> of(Limits limits) {
         return this == STORAGE ? limits.maxStorageBytes() : limits.maxWalRate();
     }

@@ -86,36 +86,6 @@ public record LongOperation(
         error = error.map(MessageBounds::text);
     }
 
-    /** Without the result of an upgrade. */
-    public LongOperation(
-            String id,
-            Kind kind,
-            State state,
-            Optional<String> tenant,
-            Optional<String> database,
-            Optional<String> databaseId,
-            Optional<String> target,
-            Optional<String> progress,
-            Optional<String> error,
-            List<Loss> losses,
-            Instant startedAt,
-            Optional<Instant> endedAt) {
-        this(
-                id,
-                kind,
-                state,
-                tenant,
-                database,
-                databaseId,
-                target,
-                progress,
-                error,
-                losses,
-                startedAt,
-                endedAt,
-                Optional.empty());
-    }
-
     /** Returns a running operation of a database. */
     public static LongOperation of(String id, Kind kind, DatabaseSpec database, Optional<String> target, Instant at) {
         return new LongOperation(
@@ -130,6 +100,7 @@ public record LongOperation(
                 Optional.empty(),
                 List.of(),
                 at,
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -49,43 +49,4 @@ public record Operation(
         changes = List.copyOf(changes);
         losses = List.copyOf(Objects.requireNonNullElse(losses, List.of()));
     }
-
-    /** The request has begun no long operation. */
-    public Operation(
-            Instant at,
-            String kind,
-            String operation,
-            Optional<String> tenant,
-            Optional<String> name,
-            String by,
-            String via,
-            List<Change> changes,
-            Optional<From> source) {
-        this(at, kind, operation, tenant, name, by, via, changes, source, Optional.empty(), List.of());
-    }
-
-    /** An operation that is neither a branch nor a restore. */
-    public Operation(
-            Instant at,
-            String kind,
-            String operation,
-            Optional<String> tenant,
-            Optional<String> name,
-            String by,
-            String via,
-            List<Change> changes) {
-        this(at, kind, operation, tenant, name, by, via, changes, Optional.empty());
-    }
-
-    /** An operation that changed no setting. */
-    public Operation(
-            Instant at,
-            String kind,
-            String operation,
-            Optional<String> tenant,
-            Optional<String> name,
-            String by,
-            String via) {
-        this(at, kind, operation, tenant, name, by, via, List.of());
-    }
 }

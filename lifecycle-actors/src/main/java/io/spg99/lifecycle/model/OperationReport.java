@@ -30,14 +30,6 @@ public record OperationReport(List<LongOperation> changed, Optional<Ended> after
             upgrades = Map.copyOf(upgrades);
             cancelled = Set.copyOf(cancelled);
         }
-
-        public Ended(Set<String> succeeded, Map<String, String> errors, Map<String, Upgraded> upgrades) {
-            this(succeeded, errors, upgrades, Set.of());
-        }
-
-        public Ended(Set<String> succeeded, Map<String, String> errors) {
-            this(succeeded, errors, Map.of());
-        }
     }
 
     public OperationReport {

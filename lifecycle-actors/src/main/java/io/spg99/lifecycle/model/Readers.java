@@ -1,8 +1,5 @@
 package io.spg99.lifecycle.model;
 
-import io.spg99.settings.DatabaseSetting;
-import io.spg99.settings.ValueType;
-
 /**
  * The settings that let others read a database.
  *
@@ -10,8 +7,6 @@ import io.spg99.settings.ValueType;
  * @param replicas           the most read replicas that may run
  */
 public record Readers(boolean logicalReplication, int replicas) {
-
-    public static final int MAX_REPLICAS = ((ValueType.Count) DatabaseSetting.REPLICAS.type()).most();
 
     public static final Readers NONE = new Readers(false, 0);
 }

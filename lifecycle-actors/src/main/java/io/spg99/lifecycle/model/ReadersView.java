@@ -35,39 +35,18 @@ public record ReadersView(
         standbyLagSeconds = Objects.requireNonNullElse(standbyLagSeconds, Optional.empty());
     }
 
-    /** The database has no standby. */
-    public ReadersView(
-            boolean logicalReplication,
-            List<SlotView> slots,
-            int replicas,
-            int replicasRunning,
-            Optional<Double> replicaLagSeconds,
-            List<String> subscriptions) {
-        this(
-                logicalReplication,
-                slots,
-                replicas,
-                replicasRunning,
-                replicaLagSeconds,
-                subscriptions,
+    /** Returns the view of a database that has no slot and no running replica. */
+    public static ReadersView of(Readers settings) {
+        return new ReadersView(
+                settings.logicalReplication(),
+                List.of(),
+                settings.replicas(),
+                0,
+                Optional.empty(),
+                List.of(),
                 StandbyView.NONE.state(),
                 Optional.empty(),
                 Optional.empty());
-    }
-
-    /** The database has no subscriptions. */
-    public ReadersView(
-            boolean logicalReplication,
-            List<SlotView> slots,
-            int replicas,
-            int replicasRunning,
-            Optional<Double> replicaLagSeconds) {
-        this(logicalReplication, slots, replicas, replicasRunning, replicaLagSeconds, List.of());
-    }
-
-    /** Returns the view of a database that has no slot and no running replica. */
-    public static ReadersView of(Readers settings) {
-        return new ReadersView(settings.logicalReplication(), List.of(), settings.replicas(), 0, Optional.empty());
     }
 
     public ReadersView withSlots(List<SlotView> known) {

@@ -58,17 +58,6 @@ public record RestorePoint(
     public record Scheduled(
             Instant first, Optional<Instant> until, Optional<Instant> lastCommitAt, boolean takenOver) {}
 
-    /** A user has asked for the point. */
-    public RestorePoint(
-            String name,
-            String timelineId,
-            Source from,
-            Instant createdAt,
-            Optional<Instant> expiresAt,
-            Optional<Kept> kept) {
-        this(name, timelineId, from, createdAt, expiresAt, kept, Optional.empty());
-    }
-
     /** @param from has the time of its moment */
     public static RestorePoint ofSchedule(String name, TimelineId timeline, Source from, Instant first, Instant now) {
         Scheduled scheduled = new Scheduled(first, from.at(), Optional.empty(), false);

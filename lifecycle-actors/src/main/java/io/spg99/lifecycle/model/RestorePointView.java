@@ -36,31 +36,6 @@ public record RestorePointView(
         standsFor = List.copyOf(standsFor);
     }
 
-    /** No schedule has made the point. */
-    public RestorePointView(
-            String name,
-            String state,
-            Optional<Instant> at,
-            Optional<String> lsn,
-            Instant createdAt,
-            Optional<Instant> expiresAt,
-            Optional<Long> storedBytes,
-            Optional<String> operationId) {
-        this(name, state, at, lsn, createdAt, expiresAt, storedBytes, operationId, false, List.of(), false);
-    }
-
-    /** The point has no record of its creation, as in the answers of earlier releases. */
-    public RestorePointView(
-            String name,
-            String state,
-            Optional<Instant> at,
-            Optional<String> lsn,
-            Instant createdAt,
-            Optional<Instant> expiresAt,
-            Optional<Long> storedBytes) {
-        this(name, state, at, lsn, createdAt, expiresAt, storedBytes, Optional.empty());
-    }
-
     /** Adds what the schedule says about a point that it has made. */
     public RestorePointView withSchedule(
             boolean follows, Optional<Instant> deletion, List<PointSchedule.Periods> periods, boolean afterAnEnd) {
@@ -77,6 +52,9 @@ public record RestorePointView(
                 point.createdAt(),
                 point.expiresAt(),
                 storedBytes,
-                Optional.of(point.timelineId()));
+                Optional.of(point.timelineId()),
+                false,
+                List.of(),
+                false);
     }
 }

@@ -15,8 +15,6 @@ import java.util.Optional;
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Retention(Duration history, Optional<Instant> expiresAt) {
 
-    public static final Duration LONGEST_HISTORY = ValueType.Period.MAX;
-
     public static final Retention DEFAULT = new Retention(Duration.ofDays(1), Optional.empty());
 
     /** Returns {@link #history} as the API shows it. */

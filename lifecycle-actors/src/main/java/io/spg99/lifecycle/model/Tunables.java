@@ -43,98 +43,6 @@ public record Tunables(
         more = Map.copyOf(Objects.requireNonNullElse(more, Map.of()));
     }
 
-    /** With the default of each setting that has no field of its own. */
-    public Tunables(
-            Duration idleTimeout,
-            boolean autoscale,
-            Profile minProfile,
-            Profile maxProfile,
-            PoolMode poolMode,
-            Boolean minProfileChosen,
-            Boolean maxProfileChosen,
-            Retention retention,
-            Readers readers,
-            Limits limits) {
-        this(
-                idleTimeout,
-                autoscale,
-                minProfile,
-                maxProfile,
-                poolMode,
-                minProfileChosen,
-                maxProfileChosen,
-                retention,
-                readers,
-                limits,
-                Map.of());
-    }
-
-    /** Without limits on storage and WAL. */
-    public Tunables(
-            Duration idleTimeout,
-            boolean autoscale,
-            Profile minProfile,
-            Profile maxProfile,
-            PoolMode poolMode,
-            Boolean minProfileChosen,
-            Boolean maxProfileChosen,
-            Retention retention,
-            Readers readers) {
-        this(
-                idleTimeout,
-                autoscale,
-                minProfile,
-                maxProfile,
-                poolMode,
-                minProfileChosen,
-                maxProfileChosen,
-                retention,
-                readers,
-                Limits.NONE);
-    }
-
-    /** Without logical replication and replicas. */
-    public Tunables(
-            Duration idleTimeout,
-            boolean autoscale,
-            Profile minProfile,
-            Profile maxProfile,
-            PoolMode poolMode,
-            Boolean minProfileChosen,
-            Boolean maxProfileChosen,
-            Retention retention) {
-        this(
-                idleTimeout,
-                autoscale,
-                minProfile,
-                maxProfile,
-                poolMode,
-                minProfileChosen,
-                maxProfileChosen,
-                retention,
-                Readers.NONE);
-    }
-
-    /** With the default retention. */
-    public Tunables(
-            Duration idleTimeout,
-            boolean autoscale,
-            Profile minProfile,
-            Profile maxProfile,
-            PoolMode poolMode,
-            Boolean minProfileChosen,
-            Boolean maxProfileChosen) {
-        this(
-                idleTimeout,
-                autoscale,
-                minProfile,
-                maxProfile,
-                poolMode,
-                minProfileChosen,
-                maxProfileChosen,
-                Retention.DEFAULT);
-    }
-
     public Tunables with(Retention changed) {
         return with(idleTimeout, poolMode, changed, readers, limits, more);
     }
@@ -182,7 +90,11 @@ public record Tunables(
                 maxProfile,
                 poolMode,
                 minProfile != maxProfile,
-                minProfile != maxProfile);
+                minProfile != maxProfile,
+                Retention.DEFAULT,
+                Readers.NONE,
+                Limits.NONE,
+                Map.of());
     }
 
     /** Returns the names in the setting {@code preload_libraries}. */

@@ -56,9 +56,10 @@ class AutoscalerTest {
             int seconds, Profile current, double memoryMb, int waiting, double misses) {
         List<LoadSample> samples = new ArrayList<>();
         for (int second = 0; second <= seconds; second++) {
-            samples.add(new LoadSample(START.plusSeconds(second), 0.1, memoryMb, waiting, misses));
+            samples.add(new LoadSample(START.plusSeconds(second), 0.1, memoryMb, waiting, misses, false));
         }
-        return Autoscaler.decide(SETTINGS, ALL, AutoscalerTest::capacity, current, samples, START.plusSeconds(seconds));
+        return Autoscaler.decide(
+                SETTINGS, ALL, AutoscalerTest::capacity, current, samples, START.plusSeconds(seconds), true);
     }
 
     /**
@@ -77,13 +78,13 @@ class AutoscalerTest {
             Instant now = START.plusSeconds(second);
             double wanted = demand.applyAsDouble(second);
             double used = enforced ? Math.min(wanted, capacity(current).cpus()) : wanted;
-            samples.add(new LoadSample(now, used, 50, 0, 0));
+            samples.add(new LoadSample(now, used, 50, 0, 0, false));
             samples.removeIf(old -> old.at().isBefore(now.minus(SETTINGS.downAfter())));
             if (second < quietUntil) {
                 continue;
             }
             Autoscaler.Decision decision =
-                    Autoscaler.decide(SETTINGS, policy, AutoscalerTest::capacity, current, samples, now);
+                    Autoscaler.decide(SETTINGS, policy, AutoscalerTest::capacity, current, samples, now, true);
             if (decision.profile().isPresent()) {
                 current = decision.profile().get();
                 steps.add(new StepTaken(second, current));
@@ -226,7 +227,7 @@ class AutoscalerTest {
         assertEquals(List.of(), run(off, Profile.L1, 300, false, second -> 7));
         assertEquals(
                 "autoscale is off",
-                Autoscaler.decide(SETTINGS, off, AutoscalerTest::capacity, Profile.L1, List.of(), START)
+                Autoscaler.decide(SETTINGS, off, AutoscalerTest::capacity, Profile.L1, List.of(), START, true)
                         .explanation());
     }
 
@@ -248,7 +249,7 @@ class AutoscalerTest {
     void givenNoProfileWithALargerCache_whenReadsMiss_thenTheProfileStays() {
         List<LoadSample> samples = new ArrayList<>();
         for (int second = 0; second <= 90; second++) {
-            samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, 1000));
+            samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, 1000, false));
         }
         Autoscaler.Decision decision = Autoscaler.decide(
                 SETTINGS, ALL, AutoscalerTest::capacity, Profile.L2, samples, START.plusSeconds(90), false);
@@ -263,12 +264,18 @@ class AutoscalerTest {
         Tunables bounded = new Tunables(Duration.ofMinutes(5), true, Profile.L1, Profile.L2, PoolMode.TRANSACTION);
         List<LoadSample> samples = new ArrayList<>();
         for (int second = 0; second <= 90; second++) {
-            samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, second % 10 == 0 ? 0 : 1000));
+            samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, second % 10 == 0 ? 0 : 1000, false));
         }
         assertEquals(
                 Optional.empty(),
                 Autoscaler.decide(
-                                SETTINGS, bounded, AutoscalerTest::capacity, Profile.L2, samples, START.plusSeconds(90))
+                                SETTINGS,
+                                bounded,
+                                AutoscalerTest::capacity,
+                                Profile.L2,
+                                samples,
+                                START.plusSeconds(90),
+                                true)
                         .profile());
     }
 
@@ -287,7 +294,8 @@ class AutoscalerTest {
         for (int second = 0; second <= 90; second++) {
             samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, 0, second == 90 - secondsAgo));
         }
-        return Autoscaler.decide(SETTINGS, ALL, AutoscalerTest::capacity, Profile.L2, samples, START.plusSeconds(90));
+        return Autoscaler.decide(
+                SETTINGS, ALL, AutoscalerTest::capacity, Profile.L2, samples, START.plusSeconds(90), true);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -240,7 +241,7 @@ class CapacityTest {
         Tunables never = new Tunables(Duration.ZERO, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
         world.database.tell(new Database.Change(never, Optional.empty(), world.replies.getRef()));
         world.accepted();
-        world.say(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        world.say(load(2, Duration.ZERO, 0, 0, 0));
 
         world.generation.expectMessage(new GenerationCommand.LastUsed(Optional.empty()));
     }
@@ -269,7 +270,7 @@ class CapacityTest {
         Tunables larger = new Tunables(Duration.ofMinutes(5), true, Profile.L3, Profile.L3, PoolMode.TRANSACTION);
         world.database.tell(new Database.Change(larger, Optional.empty(), world.replies.getRef()));
         world.accepted();
-        GenerationEvent.Load load = new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0);
+        GenerationEvent.Load load = load(2, Duration.ZERO, 0, 0, 0);
 
         world.report(load);
         assertEquals(0, count(DatabaseEvent.ProfileChosen.class));
@@ -313,7 +314,7 @@ class CapacityTest {
 
         for (int second = 0; second < 70; second++) {
             world.say(new GenerationEvent.AwaitsRoom(3, REASON, false));
-            world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+            world.report(load(2, Duration.ZERO, 0, 0, 0));
             world.timePasses(Duration.ofSeconds(1));
         }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.points;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -71,7 +72,7 @@ class DatabaseCancellationTest {
                     () -> {
                         Source own = new Source(
                                 world.id, "app", Samples.SOURCE.base(), END, Optional.empty(), Optional.empty());
-                        world.database.tell(new Database.Restore(new Copy(own, true), world.replies.getRef()));
+                        world.database.tell(DatabaseFixtures.restore(new Copy(own, true), world.replies.getRef()));
                         awaitSeal();
                     },
                     () -> {
@@ -84,12 +85,13 @@ class DatabaseCancellationTest {
         }
 
         List<Runnable> upgrade(Copy to) {
-            return move(() -> world.database.tell(new Database.Restore(to, world.replies.getRef())));
+            return move(() -> world.database.tell(DatabaseFixtures.restore(to, world.replies.getRef())));
         }
 
         List<Runnable> moveToGroup() {
             GroupMove move = new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), false);
-            return move(() -> world.database.tell(new Database.ChangeGroup(move, world.replies.getRef())));
+            return move(() ->
+                    world.database.tell(new Database.ChangeGroup(move, Optional.empty(), world.replies.getRef())));
         }
 
         List<Runnable> move(Runnable request) {
@@ -287,7 +289,7 @@ class DatabaseCancellationTest {
         Scene scene = new Scene();
         TestProbe<HistoryReply> creator = KIT.createTestProbe();
         scene.world.database.tell(
-                new Database.Points(new PointRequest.Create("v1", Samples.SOURCE, Optional.empty()), creator.getRef()));
+                points(new PointRequest.Create("v1", Samples.SOURCE, Optional.empty()), creator.getRef()));
 
         scene.cancel(Kind.RESTORE_POINT);
 

@@ -1,5 +1,12 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
+import static io.spg99.lifecycle.database.DatabaseFixtures.historyServices;
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.points;
+import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
+import static io.spg99.lifecycle.database.event.EventFixtures.replacement;
+import static io.spg99.lifecycle.database.event.EventFixtures.restoreStarted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -49,13 +56,13 @@ import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.pageserver.PageserverCommand;
-import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
@@ -119,7 +126,15 @@ class DatabaseHistoryTest {
         TimelineId timeline = Samples.TIMELINE.in(new SafekeeperGroup(2));
         World world = World.after(
                 KIT,
-                new HistoryServices(histories, 1, Optional::empty, StorageLags.unbound(), SafekeeperGroup::isFirst),
+                new HistoryServices(
+                        histories,
+                        1,
+                        Optional::empty,
+                        StorageLags.unbound(),
+                        SafekeeperGroup::isFirst,
+                        DeletionPolicy.FINAL,
+                        Optional.empty(),
+                        DeletionTime::of),
                 new DatabaseCreated(Samples.spec("db1").withTimeline(timeline.value()), at),
                 BaseMade.of(new Base("image", Samples.BASE), at),
                 new TimelineCreated(at));
@@ -160,7 +175,7 @@ class DatabaseHistoryTest {
     }
 
     private static void restore(World world) {
-        world.database.tell(new Database.Restore(new Copy(Samples.SOURCE, false), world.replies.getRef()));
+        world.database.tell(DatabaseFixtures.restore(new Copy(Samples.SOURCE, false), world.replies.getRef()));
     }
 
     private static boolean wrote(World world, Class<? extends DatabaseEvent> kind) {
@@ -168,7 +183,7 @@ class DatabaseHistoryTest {
     }
 
     private static QuorumEvent.Advanced walAt(Lsn end) {
-        return new QuorumEvent.Advanced(2, LINEAGE, end, List.of(), false);
+        return advanced(2, LINEAGE, end, List.of(), false);
     }
 
     /** Reports a position, and returns the request with which the next regular upload begins. */
@@ -206,8 +221,8 @@ class DatabaseHistoryTest {
 
     /** Like the system database, it asks before each upload whether that has only routine commits. */
     private World runningWithRoutine(AtomicBoolean routine) {
-        HistoryServices services =
-                new HistoryServices(histories, 0, Optional::empty, new StorageLags(Clock.systemUTC(), 16_000));
+        HistoryServices services = historyServices(
+                histories, 0, Optional::empty, new StorageLags(Clock.systemUTC(), 16_000, new DatabaseProblems()));
         World world = new World(
                 KIT,
                 services.withRoutine(
@@ -241,7 +256,7 @@ class DatabaseHistoryTest {
         World world = runningWithRoutine(new AtomicBoolean(true));
         world.say(walAt(END));
         PageserverCommand.Advance first = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
-        first.replyTo().tell(new PageserverReply.Snapshot(first.timeline(), END, Samples.BASE.start(), 1));
+        first.replyTo().tell(snapshot(first.timeline(), END, Samples.BASE.start(), 1));
         world.expectQuorum(QuorumCommand.Horizon.class);
 
         world.say(walAt(END.plus(8)));
@@ -302,7 +317,7 @@ class DatabaseHistoryTest {
         Source other = new Source("db2", "other", Samples.SOURCE.base(), END, Optional.empty(), Optional.empty());
 
         world.database.tell(
-                new Database.Restore(new Copy(other, false).with(Optional.of(steps)), world.replies.getRef()));
+                DatabaseFixtures.restore(new Copy(other, false).with(Optional.of(steps)), world.replies.getRef()));
 
         assertTrue(world.replies
                 .expectMessageClass(DatabaseReply.Conflict.class)
@@ -345,7 +360,7 @@ class DatabaseHistoryTest {
         PageserverCommand.Advance advance = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
         assertEquals(END, advance.end());
         assertTrue(advance.over());
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), END, Samples.BASE.start(), 1));
+        advance.replyTo().tell(snapshot(advance.timeline(), END, Samples.BASE.start(), 1));
         Awaitility.await("nothing is due").until(() -> !isDue(world));
     }
 
@@ -372,9 +387,9 @@ class DatabaseHistoryTest {
     void givenAWriter_whenTheActorLeaves_thenItStaysUntilTheLastWalIsArchived() {
         World world = leaving();
 
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), true));
+        world.say(advanced(2, LINEAGE, END, List.of(), true));
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> first = histories.nextArchive();
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END.plus(120), List.of(), true));
+        world.say(advanced(2, LINEAGE, END.plus(120), List.of(), true));
         first.answer().complete(new HistoryAnswer.Archived());
 
         archive(END.plus(120));
@@ -384,7 +399,7 @@ class DatabaseHistoryTest {
     @Test
     void givenALastUploadThatFails_whenTheActorLeaves_thenItGoesAtOnce() {
         World world = leaving();
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), true));
+        world.say(advanced(2, LINEAGE, END, List.of(), true));
 
         histories.nextArchive().answer().completeExceptionally(new IOException("no bucket"));
 
@@ -394,7 +409,7 @@ class DatabaseHistoryTest {
     @Test
     void givenALastUploadThatHangs_whenTheActorLeaves_thenItGoesAfterASecond() {
         World world = leaving();
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), true));
+        world.say(advanced(2, LINEAGE, END, List.of(), true));
         histories.nextArchive();
 
         world.timePasses(Duration.ofSeconds(1));
@@ -419,7 +434,7 @@ class DatabaseHistoryTest {
 
     private World locatingNowOnABusyWriter() {
         World world = running();
-        world.say(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofSeconds(5))));
+        world.say(load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofSeconds(5))));
         world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
         world.generation.expectMessage(GenerationCommand.Checkpoint.INSTANCE);
         return world;
@@ -556,8 +571,7 @@ class DatabaseHistoryTest {
     void givenALaterPointOfTheSameName_whenADeletionIsRepeated_thenThatPointStays() {
         World world = new World(KIT, histories.services(0));
         world.create();
-        world.deliver(
-                new Database.Points(new PointRequest.Create("v1", Samples.SOURCE, Optional.empty()), answers.getRef()));
+        world.deliver(points(new PointRequest.Create("v1", Samples.SOURCE, Optional.empty()), answers.getRef()));
 
         world.deliver(
                 new Database.Points(new PointRequest.Delete("v1"), Optional.of(Samples.TIMELINE), answers.getRef()));
@@ -590,7 +604,7 @@ class DatabaseHistoryTest {
         Optional<BroughtBack> expected =
                 Optional.of(new BroughtBack(List.of("leaver"), List.of("app"), List.of(), List.of(), 0));
 
-        world.database.tell(new Database.Restore(new Copy(Samples.SOURCE, true), world.replies.getRef()));
+        world.database.tell(DatabaseFixtures.restore(new Copy(Samples.SOURCE, true), world.replies.getRef()));
         seal();
         Awaitility.await("the failed write").until(() -> world.catalog.loginFailures.get() == 0);
         assertFalse(world.written().getLast() instanceof TimelineCreated, "the restore waits for the catalog");
@@ -693,7 +707,7 @@ class DatabaseHistoryTest {
     private World creatingAPoint(Optional<Duration> life) {
         World world = new World(KIT, histories.services(0));
         world.create();
-        world.database.tell(new Database.Points(
+        world.database.tell(points(
                 new PointRequest.Create("v1", Samples.SOURCE, life.map(world.clock.instant()::plus)),
                 answers.getRef()));
         return world;
@@ -766,14 +780,14 @@ class DatabaseHistoryTest {
         Copy parent =
                 new Copy(new Source("parent", "shop", own.base(), END, Optional.empty(), Optional.empty()), false);
         StoredBase masked = StoredBase.of(Samples.RESTORED);
-        Replacement reset = new Replacement(Replacement.Kind.RESET, "parent", "shop", Optional.empty(), END, List.of());
+        Replacement reset = replacement(Replacement.Kind.RESET, "parent", "shop", Optional.empty(), END, List.of());
         World world = World.after(
                 KIT,
                 histories.services(0),
                 new DatabaseCreated(Samples.spec("db1").withFrom(parent), at),
                 BaseMade.of(new Base("image", Samples.BASE), at),
                 new TimelineCreated(at),
-                new DatabaseEvent.RestoreStarted(
+                restoreStarted(
                         masked.timelineId(),
                         parent.with(
                                 Optional.of(new Preparation(Optional.of("TRUNCATE person"), false, Optional.empty()))),
@@ -782,7 +796,7 @@ class DatabaseHistoryTest {
                 new TimelineCreated(at));
 
         for (Source earlier : List.of(own, Samples.POINT.source().orElseThrow())) {
-            world.database.tell(new Database.Restore(new Copy(earlier, true), world.replies.getRef()));
+            world.database.tell(DatabaseFixtures.restore(new Copy(earlier, true), world.replies.getRef()));
             assertTrue(world.replies
                     .expectMessageClass(DatabaseReply.Conflict.class)
                     .message()
@@ -791,7 +805,7 @@ class DatabaseHistoryTest {
 
         Source later =
                 new Source("db1", "app", masked, Samples.RESTORED.timeline().end(), Optional.empty(), Optional.empty());
-        world.database.tell(new Database.Restore(new Copy(later, true), world.replies.getRef()));
+        world.database.tell(DatabaseFixtures.restore(new Copy(later, true), world.replies.getRef()));
         assertEquals(
                 masked.timelineId(),
                 histories.nextSeal().request().source().timeline().value());
@@ -799,8 +813,8 @@ class DatabaseHistoryTest {
 
     /** Asks for a move, and returns its seal, which must wait until the writer's last WAL is in the archive. */
     private FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> move(World world) {
-        world.database.tell(
-                new Database.Restore(new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
+        world.database.tell(DatabaseFixtures.restore(
+                new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
         world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
         world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
         world.ended(2, "stopped");
@@ -831,7 +845,8 @@ class DatabaseHistoryTest {
     private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);
 
     private static void changeGroup(World world, SafekeeperGroup from, SafekeeperGroup to, boolean lost) {
-        world.database.tell(new Database.ChangeGroup(new GroupMove(from, to, lost), world.replies.getRef()));
+        world.database.tell(
+                new Database.ChangeGroup(new GroupMove(from, to, lost), Optional.empty(), world.replies.getRef()));
     }
 
     private static void endWriterForMove(World world, boolean lost) {
@@ -930,8 +945,8 @@ class DatabaseHistoryTest {
 
         histories.bucketAway = false;
         histories.builds = Optional.of(Map.of("17-other", Set.of()));
-        world.database.tell(
-                new Database.Restore(new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
+        world.database.tell(DatabaseFixtures.restore(
+                new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
         assertTrue(world.replies
                 .expectMessageClass(DatabaseReply.Conflict.class)
                 .message()
@@ -941,6 +956,7 @@ class DatabaseHistoryTest {
         world.database.tell(new Database.Restore(
                 new Copy(Samples.SOURCE, true, Optional.of("bundled")),
                 List.of("plpgsql", "vector"),
+                Optional.empty(),
                 world.replies.getRef()));
         assertTrue(world.replies
                 .expectMessageClass(DatabaseReply.Conflict.class)
@@ -1002,8 +1018,8 @@ class DatabaseHistoryTest {
             new DatabaseCreated(Samples.spec("db1"), at),
             BaseMade.of(new Base("image", Samples.BASE), at),
             new TimelineCreated(at),
-            new DatabaseEvent.RestoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true), at),
-            new DatabaseEvent.RestoreFailed("no vector", at)
+            restoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true), at),
+            new DatabaseEvent.RestoreFailed("no vector", at, false)
         };
         World world = World.after(KIT, histories.services(0), journal);
 
@@ -1145,7 +1161,8 @@ class DatabaseHistoryTest {
                 plain.size(),
                 plain.timelineId(),
                 plain.tunables(),
-                Optional.of(new Copy(Samples.SOURCE, false)));
+                Optional.of(new Copy(Samples.SOURCE, false)),
+                Optional.empty());
         world.database.tell(new Database.Create(branch, world.replies.getRef()));
 
         histories.nextSeal().answer().complete(new HistoryAnswer.SealRefused("the parent was deleted"));
@@ -1237,7 +1254,7 @@ class DatabaseHistoryTest {
         for (Base base : bases) {
             StoredBase restored = StoredBase.of(base);
             events.addAll(List.of(
-                    new DatabaseEvent.RestoreStarted(restored.timelineId(), new Copy(Samples.SOURCE, true), restoredAt),
+                    restoreStarted(restored.timelineId(), new Copy(Samples.SOURCE, true), restoredAt),
                     new TimelineReplaced(restored, 0, 1, end, 0, replacement, Measures.NONE, restoredAt),
                     new TimelineCreated(restoredAt)));
             end = base.timeline().end();

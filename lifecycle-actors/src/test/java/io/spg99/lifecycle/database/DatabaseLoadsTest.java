@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.historyServices;
 import static java.util.stream.Collectors.toMap;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -156,11 +157,11 @@ class DatabaseLoadsTest {
     @ValueSource(booleans = {true, false})
     void aDatabaseIsHeldBackWithoutAnErrorUntilItsWriterOrItsActorEnds(boolean sleeps) {
         MutableClock scrapeTime = new MutableClock();
-        StorageLags lags = new StorageLags(scrapeTime, 0);
+        StorageLags lags = new StorageLags(scrapeTime, 0, new DatabaseProblems());
         MeterRegistry ofNode = new SimpleMeterRegistry();
         lags.bindTo(ofNode);
         Gauge heldBack = ofNode.get("spg99.held.back.databases").gauge();
-        World world = new World(KIT, new HistoryServices(new FakeHistories(), 0, Optional::empty, lags));
+        World world = new World(KIT, historyServices(new FakeHistories(), 0, Optional::empty, lags));
         world.create();
         world.wake(2);
         world.report(report(2, 0, 1, HELD));

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.acquire;
+import static io.spg99.lifecycle.database.DatabaseFixtures.historyServices;
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
 import static java.util.stream.Collectors.toMap;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -32,7 +35,7 @@ class DatabaseProblemsTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final DatabaseProblems problems = new DatabaseProblems();
     private final StorageLags lags = new StorageLags(Clock.systemUTC(), 0, problems);
-    private final World world = new World(KIT, new HistoryServices(new FakeHistories(), 0, Optional::empty, lags));
+    private final World world = new World(KIT, historyServices(new FakeHistories(), 0, Optional::empty, lags));
 
     @BeforeEach
     void wake() {
@@ -64,7 +67,7 @@ class DatabaseProblemsTest {
     }
 
     private void reportLoad() {
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        world.report(load(2, Duration.ZERO, 0, 0, 0));
     }
 
     /** A connect of the Gateway times out, and the Gateway asks for its lease again. */
@@ -74,7 +77,7 @@ class DatabaseProblemsTest {
             reportLoad();
         }
         world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
-        world.deliver(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
+        world.deliver(new Database.FromGateway(acquire("gw1", world.gateway.getRef())));
         world.awaitIdle();
     }
 

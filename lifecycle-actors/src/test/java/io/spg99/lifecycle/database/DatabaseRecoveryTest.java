@@ -1,11 +1,13 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.acquire;
+import static io.spg99.lifecycle.database.DatabaseFixtures.delete;
+import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationCommand;
-import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -23,7 +25,6 @@ import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.storage.pageserver.PageserverCommand;
-import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
@@ -217,7 +218,7 @@ class DatabaseRecoveryTest {
         world.expectState("stopped");
         world.say(advanced(6000, true));
         world.expectWritten(TimelineMeasured.class);
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), new Lsn(6000), new Lsn(3000), 123));
+        advance.replyTo().tell(snapshot(advance.timeline(), new Lsn(6000), new Lsn(3000), 123));
         await("the snapshot is seen")
                 .until(() -> world.catalog.views.getLast().snapshotLsn().isPresent());
         DatabaseView before = world.catalog.views.getLast();
@@ -239,7 +240,7 @@ class DatabaseRecoveryTest {
         world.wake(2);
         world.say(advanced(5000, false));
         PageserverCommand.Advance advance = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), new Lsn(4000), new Lsn(3000), 123));
+        advance.replyTo().tell(snapshot(advance.timeline(), new Lsn(4000), new Lsn(3000), 123));
         world.expectWritten(TimelineMeasured.class);
         world.restart();
         world.expectState("stopped");
@@ -265,7 +266,7 @@ class DatabaseRecoveryTest {
         world.expectPools(PoolsCommand.WriterGone.class);
         world.demand();
         world.prepared(world.expectPrepare(3));
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), new Lsn(5000), new Lsn(3000), 123));
+        advance.replyTo().tell(snapshot(advance.timeline(), new Lsn(5000), new Lsn(3000), 123));
         world.quorum.expectMessageClass(QuorumCommand.Horizon.class);
         world.following(world.accepting(3));
         world.configured(3);
@@ -276,7 +277,7 @@ class DatabaseRecoveryTest {
 
     private static QuorumEvent advanced(long end, boolean over) {
         WalHistory history = WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100));
-        return new QuorumEvent.Advanced(2, history, new Lsn(end), List.of(), over);
+        return DatabaseFixtures.advanced(2, history, new Lsn(end), List.of(), over);
     }
 
     // ---- deletion -----------------------------------------------------------------------------------------------
@@ -286,7 +287,7 @@ class DatabaseRecoveryTest {
         World world = new World(KIT);
         world.create();
         world.wake(2);
-        world.database.tell(new Database.Delete(false, world.replies.getRef()));
+        world.database.tell(delete(false, world.replies.getRef()));
         world.expectActivityQuestion().tell(world.activity(3, 1, 0));
         assertTrue(world.replies
                 .expectMessageClass(DatabaseReply.Conflict.class)
@@ -300,7 +301,7 @@ class DatabaseRecoveryTest {
         World world = new World(KIT);
         world.create();
         world.wake(2);
-        world.database.tell(new Database.Delete(true, world.replies.getRef()));
+        world.database.tell(delete(true, world.replies.getRef()));
         assertEquals("deleting", world.accepted().state());
         assertEquals(
                 LeaseEvent.Reason.DELETED,
@@ -355,7 +356,7 @@ class DatabaseRecoveryTest {
     }
 
     private static void deleteAndFinish(World world) {
-        world.database.tell(new Database.Delete(false, world.replies.getRef()));
+        world.database.tell(delete(false, world.replies.getRef()));
         assertEquals("deleting", world.accepted().state());
         world.quorum.expectMessageClass(QuorumCommand.Delete.class).replyTo().tell(new QuorumReply.Deleted());
         gone(world);
@@ -371,7 +372,7 @@ class DatabaseRecoveryTest {
     }
 
     private static void deleteWhileItStarts(World world) {
-        world.database.tell(new Database.Delete(false, world.replies.getRef()));
+        world.database.tell(delete(false, world.replies.getRef()));
         assertEquals("deleting", world.accepted().state());
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
         world.ended(2, "killed");
@@ -383,7 +384,7 @@ class DatabaseRecoveryTest {
     @Test
     void givenNothing_whenDeleted_thenItCanNeverBeCreated() {
         World world = new World(KIT);
-        world.database.tell(new Database.Delete(true, world.replies.getRef()));
+        world.database.tell(delete(true, world.replies.getRef()));
         world.replies.expectMessageClass(DatabaseReply.NotFound.class);
         world.database.tell(new Database.Create(Samples.spec(world.id), world.replies.getRef()));
         world.replies.expectMessageClass(DatabaseReply.Conflict.class);
@@ -392,7 +393,7 @@ class DatabaseRecoveryTest {
     @Test
     void givenNothing_whenAGatewayAsks_thenItIsRefused() {
         World world = new World(KIT);
-        world.database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
+        world.database.tell(new Database.FromGateway(acquire("gw1", world.gateway.getRef())));
         assertEquals(
                 "3D000",
                 world.gateway.expectMessageClass(LeaseEvent.Refused.class).sqlState());
@@ -519,7 +520,7 @@ class DatabaseRecoveryTest {
     private static final WalHistory LINEAGE =
             WalHistory.of(1, Samples.BASE.start()).append(2, Samples.BASE.end());
     private static final QuorumEvent.Advanced LAST =
-            new QuorumEvent.Advanced(2, LINEAGE, new Lsn(5000), List.of(), true);
+            DatabaseFixtures.advanced(2, LINEAGE, new Lsn(5000), List.of(), true);
 
     /** Generation 2 has run and stopped, and its last WAL is accounted for. */
     private static World stopped() {

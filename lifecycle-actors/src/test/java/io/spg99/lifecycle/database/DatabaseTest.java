@@ -1,5 +1,10 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.acquire;
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +15,6 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.client.ClientOrigin;
-import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.gateway.login.PoolMode;
@@ -22,7 +26,6 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.pageserver.PageserverCommand;
-import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
@@ -121,7 +124,7 @@ class DatabaseTest {
         world.acquire(); // its clients were interrupted, not asleep
 
         world.restart();
-        world.database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
+        world.database.tell(new Database.FromGateway(acquire("gw1", world.gateway.getRef())));
         LeaseEvent.Refused refused = world.gateway.expectMessageClass(LeaseEvent.Refused.class);
         assertEquals("53400", refused.sqlState());
         assertEquals("choose another plan", refused.hint());
@@ -131,7 +134,7 @@ class DatabaseTest {
     void givenAWriterThatNobodyUsed_whenSomebodyComes_thenItSaysSoonWhatItUses() {
         world.create();
         world.wake(2);
-        world.say(new GenerationEvent.Load(2, Duration.ZERO, 1 << 20, 0, 0));
+        world.say(load(2, Duration.ZERO, 1 << 20, 0, 0));
         world.acquire();
         world.timePasses(Duration.ofSeconds(5));
         world.acquire();
@@ -144,7 +147,7 @@ class DatabaseTest {
         world.demand();
         QuorumCommand.Prepare prepare = world.expectPrepare(2);
         world.demand();
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         assertEquals("booting", world.accepted().state());
         world.prepared(prepare);
         world.demand();
@@ -195,7 +198,7 @@ class DatabaseTest {
         world.create();
         world.demand();
         world.expectPrepare(2);
-        world.say(new GenerationEvent.Accepting(2, Samples.WRITER));
+        world.say(new GenerationEvent.Accepting(2, Samples.WRITER, false));
         world.configured(2);
         world.pools.expectNoMessage(Duration.ofMillis(50));
     }
@@ -237,7 +240,7 @@ class DatabaseTest {
         world.configured(3);
         assertEquals(3, world.expectPools(PoolsCommand.WriterReady.class).generation());
         world.expectWritten(DatabaseEvent.GenerationReady.class);
-        world.say(new GenerationEvent.Accepting(3, Samples.WRITER));
+        world.say(new GenerationEvent.Accepting(3, Samples.WRITER, false));
         world.pools.expectNoMessage(Duration.ofMillis(50));
     }
 
@@ -252,7 +255,7 @@ class DatabaseTest {
         world.expectRelease(3);
         world.expectPools(PoolsCommand.WriterGone.class);
         world.expectWritten(DatabaseEvent.GenerationFailed.class);
-        world.say(new GenerationEvent.Accepting(3, Samples.WRITER));
+        world.say(new GenerationEvent.Accepting(3, Samples.WRITER, false));
         world.pools.expectNoMessage(Duration.ofMillis(20));
         world.timePassesUntilItActs(Duration.ofMillis(100));
         world.boot(4);
@@ -262,11 +265,11 @@ class DatabaseTest {
     void givenAWriterThatComes_whenThePoolsAreNew_thenTheyAreToldToo() {
         createAndConfigure();
         world.restart();
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         assertEquals("booting", world.accepted().state());
         world.prepared(world.expectPrepare(4));
         world.accepting(4);
-        world.database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
+        world.database.tell(new Database.FromGateway(acquire("gw1", world.gateway.getRef())));
         assertEquals(4, world.expectPools(PoolsCommand.WriterComing.class).generation());
         world.expectPools(PoolsCommand.FromGateway.class);
     }
@@ -306,7 +309,7 @@ class DatabaseTest {
         world.ended(2, "killed");
         world.expectRelease(2);
         world.expectState("stopped");
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         world.prepared(world.expectPrepare(3));
         assertEquals(Optional.empty(), world.started.getLast().wantedSince());
     }
@@ -323,7 +326,7 @@ class DatabaseTest {
 
     /** It answers when it is through with what it was told before. */
     private void awaitBootingActor() {
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         assertEquals(
                 "booting",
                 world.replies
@@ -398,7 +401,7 @@ class DatabaseTest {
         world.demand();
         QuorumCommand.Prepare prepare = world.expectPrepare(2);
         world.chosen(prepare);
-        world.say(new GenerationEvent.Accepting(2, Samples.WRITER));
+        world.say(new GenerationEvent.Accepting(2, Samples.WRITER, false));
         world.configured(2);
         world.quorum.expectNoMessage(Duration.ofMillis(50));
         world.pools.expectNoMessage(Duration.ZERO);
@@ -414,7 +417,7 @@ class DatabaseTest {
         world.demand();
         QuorumCommand.Prepare prepare = world.expectPrepare(2);
         world.chosen(prepare);
-        world.say(new GenerationEvent.Accepting(2, Samples.WRITER));
+        world.say(new GenerationEvent.Accepting(2, Samples.WRITER, false));
         prepare.replyTo().tell(new QuorumReply.Unavailable("one of three"));
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
         world.boot(3);
@@ -496,7 +499,7 @@ class DatabaseTest {
 
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
         PageserverCommand.Advance advance = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), end, end, 1));
+        advance.replyTo().tell(snapshot(advance.timeline(), end, end, 1));
         world.quorum.expectMessageClass(QuorumCommand.Horizon.class);
         world.ended(2, "killed");
         world.expectRelease(2);
@@ -576,7 +579,7 @@ class DatabaseTest {
         world.demand();
         failFiveTimes(2);
         world.expectPools(PoolsCommand.Refuse.class);
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         assertEquals("booting", world.accepted().state());
         world.expectPools(PoolsCommand.Admit.class);
         world.boot(7);
@@ -880,7 +883,7 @@ class DatabaseTest {
         QuorumCommand.Follow follow = world.letClientsIn(2);
         world.database.tell(new Database.Stop(world.replies.getRef()));
         world.accepted();
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         assertEquals("booting", world.accepted().state());
         world.following(follow);
         world.expectWritten(DatabaseEvent.GenerationReady.class);
@@ -991,11 +994,11 @@ class DatabaseTest {
         world.create();
         world.wake(2);
         WalHistory history = WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100));
-        world.say(new QuorumEvent.Advanced(2, history, new Lsn(5000), List.of(), false));
+        world.say(advanced(2, history, new Lsn(5000), List.of(), false));
         PageserverCommand.Advance advance = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
         assertEquals(new Lsn(5000), advance.end());
         assertEquals(history, advance.history());
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), new Lsn(4000), new Lsn(3000), 123));
+        advance.replyTo().tell(snapshot(advance.timeline(), new Lsn(4000), new Lsn(3000), 123));
         assertEquals(
                 new QuorumCommand.Horizon(new Lsn(3000)),
                 world.quorum.expectMessageClass(QuorumCommand.Horizon.class),
@@ -1004,7 +1007,7 @@ class DatabaseTest {
         assertEquals(Optional.of("0/FA0"), world.describe(0, new Lsn(5000)).snapshotLsn());
         assertEquals(Optional.of(123L), world.describe(0, new Lsn(5000)).storageBytes());
 
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), new Lsn(3900), new Lsn(2900), 99));
+        advance.replyTo().tell(snapshot(advance.timeline(), new Lsn(3900), new Lsn(2900), 99));
         world.quorum.expectMessageClass(QuorumCommand.Horizon.class);
         assertEquals(
                 Optional.of("0/FA0"),

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.restore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -54,7 +55,7 @@ class DatabaseTrialTest {
 
     private FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> upgrade() {
         Copy to = new Copy(Samples.SOURCE, true, BUILD).withMaxPause(Optional.of(Duration.ofSeconds(5)));
-        world.database.tell(new Database.Restore(to, world.replies.getRef()));
+        world.database.tell(restore(to, world.replies.getRef()));
         world.replies.expectMessageClass(DatabaseReply.Accepted.class);
         return histories.nextSeal();
     }

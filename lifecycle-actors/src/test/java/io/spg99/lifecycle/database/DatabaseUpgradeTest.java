@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.restore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -67,14 +68,15 @@ class DatabaseUpgradeTest {
                         Samples.SOURCE,
                         AT,
                         Optional.empty(),
-                        Samples.POINT.kept()),
+                        Samples.POINT.kept(),
+                        Optional.empty()),
                 AT));
         return World.after(
                 KIT, histories.services(0), Stream.concat(created, kept).toArray(DatabaseEvent[]::new));
     }
 
     private static DatabaseReply move(World world, Optional<String> build) {
-        world.database.tell(new Database.Restore(new Copy(Samples.SOURCE, true, build), world.replies.getRef()));
+        world.database.tell(restore(new Copy(Samples.SOURCE, true, build), world.replies.getRef()));
         return world.replies.receiveMessage();
     }
 
@@ -200,7 +202,7 @@ class DatabaseUpgradeTest {
     void givenABranchWithAHigherVersion_whenItIsReset_thenTheSealUpgradesAgain() {
         World world = asleep(Samples.spec("db1").withFrom(PARENT).withBuild(BUILD), IMAGE_OF_18, Stream.empty());
 
-        world.database.tell(new Database.Restore(PARENT, world.replies.getRef()));
+        world.database.tell(restore(PARENT, world.replies.getRef()));
 
         SealRequest request = histories.nextSeal().request();
         assertEquals(BUILD, request.build());

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
+import static io.spg99.lifecycle.database.DatabaseFixtures.restore;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -24,7 +26,6 @@ import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.pageserver.PageserverCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
@@ -78,7 +79,7 @@ class DeletionsTest {
     }
 
     private void delete(boolean purge) {
-        world.database.tell(new Database.Delete(true, purge, world.replies.getRef()));
+        world.database.tell(new Database.Delete(true, purge, false, Optional.empty(), world.replies.getRef()));
     }
 
     private DatabaseView change(Tunables settings) {
@@ -112,7 +113,7 @@ class DeletionsTest {
         world.generation.expectMessageClass(GenerationCommand.LoginsSaved.class);
 
         for (boolean purge : List.of(false, true)) {
-            world.database.tell(new Database.Delete(false, purge, world.replies.getRef()));
+            world.database.tell(new Database.Delete(false, purge, false, Optional.empty(), world.replies.getRef()));
             assertTrue(refusal().contains("subscription orders"));
         }
 
@@ -219,7 +220,7 @@ class DeletionsTest {
         world.ended(2, "killed");
         awaitHidden();
 
-        world.say(new QuorumEvent.Advanced(
+        world.say(advanced(
                 2,
                 WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)),
                 new Lsn(much ? 1L << 30 : 5000),
@@ -315,7 +316,7 @@ class DeletionsTest {
     @ValueSource(booleans = {false, true})
     void givenAnExpiryAndSqlManaged_whenDeleted_thenOnlyADropBySqlShortensThePeriod(boolean dropped) {
         change(StoredSettings.with(expiringIn(Duration.ofDays(900)), DatabaseSetting.SQL_MANAGED, "true"));
-        world.database.tell(new Database.Delete(true, false, dropped, world.replies.getRef()));
+        world.database.tell(new Database.Delete(true, false, dropped, Optional.empty(), world.replies.getRef()));
 
         DatabaseView hidden = awaitHidden();
         assertEquals(
@@ -347,7 +348,7 @@ class DeletionsTest {
         }
         Source other = new Source(
                 "other", "other", Samples.SOURCE.base(), Samples.SOURCE.limit(), Optional.empty(), Optional.empty());
-        world.database.tell(new Database.Restore(new Copy(other, false), world.replies.getRef()));
+        world.database.tell(restore(new Copy(other, false), world.replies.getRef()));
         assertTrue(refusal().contains("cannot be reset"));
         world.expectWritten(DatabaseEvent.TunablesChanged.class);
     }

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
+
 import io.spg99.testing.rules.IdleActors;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -24,7 +26,7 @@ class EarlyDatabaseTest {
 
     @Test
     void givenWaitingMessages_whenTheNodeHasStarted_thenTheActorGetsThemInOrderWithoutAFurtherOne() {
-        Database.Command start = new Database.Start(kit.system().ignoreRef());
+        Database.Command start = start(kit.system().ignoreRef());
         Database.Command stop = new Database.Stop(kit.system().ignoreRef());
         early.tell(start);
         early.tell(stop);

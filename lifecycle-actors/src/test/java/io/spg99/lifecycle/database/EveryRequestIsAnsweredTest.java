@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.delete;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -218,7 +219,7 @@ class EveryRequestIsAnsweredTest {
         World world = Start.ASLEEP.begin();
         CompletableFuture<ProcessingResult> read = JOURNAL.hold(world);
         world.restart();
-        world.deliver(new Database.Delete(true, world.replies.getRef()));
+        world.deliver(delete(true, world.replies.getRef()));
         TestProbe<DatabaseReply> others = KIT.createTestProbe();
 
         for (int i = 0; i < OpenRequests.CAPACITY; i++) {

@@ -8,6 +8,7 @@ import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineHistories;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
@@ -32,7 +33,15 @@ final class FakeHistories implements TimelineHistories {
     private final BlockingQueue<Call<SealRequest, HistoryAnswer.OfSeal>> seals = new LinkedBlockingQueue<>();
 
     HistoryServices services(int recovery) {
-        return new HistoryServices(this, recovery, Optional::empty);
+        return new HistoryServices(
+                this,
+                recovery,
+                Optional::empty,
+                StorageLags.unbound(),
+                group -> true,
+                DeletionPolicy.FINAL,
+                Optional.empty(),
+                DeletionTime::of);
     }
 
     /** What a listing says about the lowest LSN in the window. */
@@ -131,6 +140,7 @@ final class FakeHistories implements TimelineHistories {
                 new Commits(base.end(), Optional.ofNullable(lastCommits.get(base.timeline())), List.of(), setBackTo),
                 false,
                 since.equals(Instant.EPOCH) ? firstReadable : earliest,
-                builds));
+                builds,
+                Optional.empty()));
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.event.EventFixtures.restoreStarted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -100,8 +101,8 @@ class GoldenEventsTest {
         for (DatabaseEvent event : List.of(
                 new DatabaseEvent.TimelineMeasured(
                         Measures.NONE.withSubscriptions(List.of("orders")), Optional.empty(), Samples.AT),
-                new RestoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true), Samples.AT),
-                new RestoreFailed("the moment is gone", Samples.AT))) {
+                restoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true), Samples.AT),
+                new RestoreFailed("the moment is gone", Samples.AT, false))) {
             state = DatabaseState.transition(state, event);
         }
         check(state, ".failed");
@@ -131,7 +132,7 @@ class GoldenEventsTest {
     @Test
     void theStartOfAMoveToAnotherBuildIsRead() throws Exception {
         Copy move = SealPlans.move((Existing) LifecycleTest.in(Lifecycle.READY), "17-icu78-lz4");
-        check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");
+        check(restoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");
     }
 
     @Test
@@ -157,7 +158,7 @@ class GoldenEventsTest {
         Replacement moved =
                 SealPlans.moved(database.spec(), new Sealed("image", base, new Lsn(8), Optional.empty(), List.of(), 1));
 
-        check(new RestoreStarted(base.timeline().in(second).value(), move, Samples.AT), ".group");
+        check(restoreStarted(base.timeline().in(second).value(), move, Samples.AT), ".group");
         check(
                 new TimelineReplaced(
                         StoredBase.of(Samples.RESTORED), 0, 4, new Lsn(8), 1, moved, Measures.NONE, Samples.AT),
@@ -170,7 +171,7 @@ class GoldenEventsTest {
                 LifecycleTest.in(Lifecycle.STOPPED), new DatabaseEvent.RestorePointSet(Samples.POINT, Samples.AT));
         Copy from = new Copy(Samples.POINT.source().orElseThrow(), true);
 
-        check(DatabaseState.transition(state, new RestoreStarted("1".repeat(32), from, Samples.AT)), ".point");
+        check(DatabaseState.transition(state, restoreStarted("1".repeat(32), from, Samples.AT)), ".point");
     }
 
     @Test
@@ -214,9 +215,7 @@ class GoldenEventsTest {
 
     @Test
     void aMoveThatKeepsSlotsIsRead() throws Exception {
-        check(
-                new RestoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true).keepingSlots(true), Samples.AT),
-                ".slots");
+        check(restoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true).keepingSlots(true), Samples.AT), ".slots");
     }
 
     @Test
@@ -247,7 +246,7 @@ class GoldenEventsTest {
     void theStartOfAPreparedResetIsRead() throws Exception {
         Preparation steps = new Preparation(Optional.of("DELETE FROM card"), true, Optional.of("CALL seed()"));
         Copy from = new Copy(Samples.SOURCE, false).with(Optional.of(steps));
-        check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), from, Samples.AT), ".prepared");
+        check(restoreStarted(Samples.RESTORED.timeline().timeline().value(), from, Samples.AT), ".prepared");
     }
 
     @Test

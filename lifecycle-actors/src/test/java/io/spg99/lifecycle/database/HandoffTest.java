@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,7 +20,6 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
@@ -51,7 +53,7 @@ class HandoffTest {
     void aWriterAndItsLineage() {
         world.create();
         world.wake(2);
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), false));
+        world.say(advanced(2, LINEAGE, END, List.of(), false));
         world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
     }
 
@@ -72,7 +74,7 @@ class HandoffTest {
 
     private void followed(int candidate) {
         world.say(new GenerationEvent.Followed(
-                candidate, END, END, Optional.of(new WriterAddress("127.0.0.1", 40_000 + candidate))));
+                candidate, END, END, Optional.of(new WriterAddress("127.0.0.1", 40_000 + candidate, null, false))));
     }
 
     /** A candidate that has caught up, and a writer that is asked to get ready. */
@@ -401,7 +403,7 @@ class HandoffTest {
         world.expectWritten(DatabaseEvent.GenerationEnded.class);
         assertEquals(Profile.L3, resize(Profile.L3).currentProfile());
         scale(Profile.L4);
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         assertEquals(Profile.L4, world.accepted().currentProfile());
         await("started").until(() -> world.started.getLast().generation() == 3);
         assertEquals("L4", world.started.getLast().profile().name());
@@ -417,7 +419,7 @@ class HandoffTest {
         world.accepted();
         for (int second = 0; second < 8; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.report(new GenerationEvent.Load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
+            world.report(load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
         }
         await("chosen")
                 .until(() -> world.written().stream()
@@ -439,7 +441,7 @@ class HandoffTest {
         world.say(new PoolsEvent.Queue(3));
         for (int second = 0; second < 8; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.report(new GenerationEvent.Load(2, Duration.ofMillis(10L * second), 100L << 20, 0, 0));
+            world.report(load(2, Duration.ofMillis(10L * second), 100L << 20, 0, 0));
         }
         await("chosen")
                 .until(() -> world.written().stream()
@@ -557,9 +559,9 @@ class HandoffTest {
     void givenNoNodeThatCouldRunIt_whenItIsToMove_thenItSaysSoAndBeginsNoHandoffUntilThereIsOne() {
         world.hasOpenNode.set(false);
         askToMove(MoveKind.ACTOR, true);
-        node.expectMessage(new Database.Movable(world.id, 0, true));
+        node.expectMessage(new Database.Movable(world.id, 0, true, false));
         askToMove(MoveKind.GENERATION, true);
-        node.expectMessage(new Database.Movable(world.id, 2, true));
+        node.expectMessage(new Database.Movable(world.id, 2, true, false));
         world.generation.expectNoMessage(Duration.ofMillis(50));
         assertEquals(1, world.started.size());
 

@@ -28,7 +28,8 @@ class InterruptedRequestTest {
 
     private static final ShardedDatabases DATABASES = ShardedDatabases.host(
             KIT.system(),
-            ShardingKit.services(KIT, KIT.<PoolsCommand>createTestProbe().getRef(), quorum()));
+            ShardingKit.services(KIT, KIT.<PoolsCommand>createTestProbe().getRef(), quorum()),
+            DatabaseFixtures.nodeStates());
 
     @BeforeAll
     static void join() {

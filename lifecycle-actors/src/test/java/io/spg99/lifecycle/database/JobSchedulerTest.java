@@ -64,7 +64,8 @@ class JobSchedulerTest {
                 List.of(),
                 0,
                 failures,
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     private void report(Duration next, String... running) {
@@ -127,7 +128,8 @@ class JobSchedulerTest {
         assertEquals(List.of(), world.catalog.jobsInDoubt);
         assertEquals(
                 Optional.of(GenerationSpec.FOR_JOBS), world.started.getLast().wantedSince());
-        assertTrue(world.scheduler.wakes().join(Instant.EPOCH, () -> {}).isAdmitted(), "the next database may wake");
+        assertTrue(
+                world.scheduler.wakes().join("", Instant.EPOCH, () -> {}).isAdmitted(), "the next database may wake");
     }
 
     @Test
@@ -158,7 +160,8 @@ class JobSchedulerTest {
                         List.of(),
                         1,
                         List.of(),
-                        Optional.empty()),
+                        Optional.empty(),
+                        List.of()),
                 false);
         world.say(new PoolsEvent.Idle(2));
         assertWriterHearsNothing();
@@ -223,7 +226,7 @@ class JobSchedulerTest {
 
     @Test
     void givenOtherWakesOnTheNode_whenAJobIsDue_thenItWaitsForAllOfThem() {
-        StartQueue.Ticket otherJob = world.scheduler.wakes().join(Instant.EPOCH, () -> {});
+        StartQueue.Ticket otherJob = world.scheduler.wakes().join("", Instant.EPOCH, () -> {});
         world.clientsWait.set(true);
         due();
         otherJob.release();
@@ -238,12 +241,12 @@ class JobSchedulerTest {
 
     @Test
     void givenAJobThatWaitsForItsWake_whenAClientConnects_thenTheDatabaseWakesAtOnceAndRunsIt() {
-        StartQueue.Ticket otherJob = world.scheduler.wakes().join(Instant.EPOCH, () -> {});
+        StartQueue.Ticket otherJob = world.scheduler.wakes().join("", Instant.EPOCH, () -> {});
         due();
         world.wake(2);
         expectOrder();
         otherJob.release();
-        assertTrue(world.scheduler.wakes().join(Instant.EPOCH, () -> {}).isAdmitted());
+        assertTrue(world.scheduler.wakes().join("", Instant.EPOCH, () -> {}).isAdmitted());
     }
 
     @Test
@@ -262,7 +265,7 @@ class JobSchedulerTest {
         CompletableFuture<Boolean> listening = new CompletableFuture<>();
         world.listeners.set(listening);
         world.wake(2);
-        world.report(new GenerationEvent.Logins(2, List.of(), LoginScope.ALL, 1, true));
+        world.report(new GenerationEvent.Logins(2, List.of(), LoginScope.ALL, 1, true, List.of()));
         assertWriterHearsNothing();
         listening.complete(true);
         world.generation.expectMessage(new GenerationCommand.LoginsSaved(1, true));
@@ -292,7 +295,8 @@ class JobSchedulerTest {
                             List.of(),
                             0,
                             List.of(),
-                            Optional.of(problem)),
+                            Optional.of(problem),
+                            List.of()),
                     false);
         }
         report(Duration.ofHours(1));

@@ -48,6 +48,9 @@ class LifecycleTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
                         Optional.empty());
         };
     }
@@ -77,7 +80,10 @@ class LifecycleTest {
                         Optional.of("before"),
                         3)),
                 ready.known(),
-                ready.past());
+                ready.past(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     @TestFactory

@@ -173,8 +173,13 @@ final class ModelBucket implements TimelineHistories {
         Commits commits = new Commits(
                 end(base.timeline()),
                 timeline.last(record -> record.rows().isPresent()).map(WalRecord::at),
-                List.of());
-        return completedStage(
-                new HistoryAnswer.Listed(commits, false, Optional.of(Lsn.max(lastCommit, timeline.firstReadable()))));
+                List.of(),
+                Optional.empty());
+        return completedStage(new HistoryAnswer.Listed(
+                commits,
+                false,
+                Optional.of(Lsn.max(lastCommit, timeline.firstReadable())),
+                Optional.empty(),
+                Optional.empty()));
     }
 }

@@ -31,7 +31,16 @@ class OutgoingConnectionsTest {
         Retention retention =
                 new Retention(Duration.ofDays(1), Optional.of(Samples.AT).filter(time -> expires));
         DatabaseSpec spec = new DatabaseSpec(
-                "id", "shop", "t", "acme", "tnt_a", Profile.L1, "0".repeat(32), Samples.TUNABLES.with(retention));
+                "id",
+                "shop",
+                "t",
+                "acme",
+                "tnt_a",
+                Profile.L1,
+                "0".repeat(32),
+                Samples.TUNABLES.with(retention),
+                Optional.empty(),
+                Optional.empty());
         StoredBase base = StoredBase.of(new Base("image", Samples.BASE));
         Source parent = new Source("parent", "main", base, Samples.BASE.end(), Optional.empty(), Optional.empty());
         Preparation script = new Preparation(Optional.empty(), false, Optional.of("TRUNCATE person"));

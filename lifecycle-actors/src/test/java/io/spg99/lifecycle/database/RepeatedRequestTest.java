@@ -52,7 +52,8 @@ class RepeatedRequestTest {
                     kit.system(),
                     ShardingKit.services(
                                     kit, kit.<PoolsCommand>createTestProbe().getRef(), quorum)
-                            .with(new FakeHistories().services(0)));
+                            .with(new FakeHistories().services(0)),
+                    DatabaseFixtures.nodeStates());
         }
 
         Host alone() {

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.delete;
+import static io.spg99.lifecycle.database.DatabaseFixtures.restore;
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -149,7 +152,7 @@ class RestartTest {
         world.wake(2);
         world.deliver(Database.Leave.INSTANCE);
 
-        world.deliver(new Database.Start(world.replies.getRef()));
+        world.deliver(start(world.replies.getRef()));
         restart(2);
         world.close();
 
@@ -225,11 +228,11 @@ class RestartTest {
     @Test
     void givenARestoreOrADeletion_thenItIsRefused() {
         world.wake(2);
-        world.deliver(new Database.Restore(new Copy(Samples.SOURCE, false), world.replies.getRef()));
+        world.deliver(restore(new Copy(Samples.SOURCE, false), world.replies.getRef()));
         restart(2);
         assertTrue(refusal().contains("being restored"));
 
-        world.deliver(new Database.Delete(true, world.replies.getRef()));
+        world.deliver(delete(true, world.replies.getRef()));
         restart(2);
         assertEquals("the database is being deleted", refusal());
     }

@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.event.EventFixtures.replacement;
+import static io.spg99.lifecycle.database.event.EventFixtures.restoreStarted;
+
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
@@ -24,7 +27,6 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
-import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
@@ -65,7 +67,7 @@ public final class Samples {
             new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
     public static final TimelineBase BASE = new TimelineBase(
             TIMELINE, 7_300_000_000_000_000_001L, 16 << 20, Lsn.parse("0/3000000"), new byte[] {1, 2, 3});
-    static final WriterAddress WRITER = new WriterAddress("127.0.0.1", 5433);
+    static final WriterAddress WRITER = new WriterAddress("127.0.0.1", 5433, null, false);
 
     /** The timeline of a restore. */
     public static final Base RESTORED = new Base(
@@ -105,7 +107,8 @@ public final class Samples {
             SOURCE,
             AT,
             Optional.of(AT),
-            Optional.of(new RestorePoint.Kept(StoredBase.of(RESTORED), Lsn.parse("0/4000000"), Optional.of(AT), 789)));
+            Optional.of(new RestorePoint.Kept(StoredBase.of(RESTORED), Lsn.parse("0/4000000"), Optional.of(AT), 789)),
+            Optional.empty());
 
     /** Every kind of event, each once. */
     static final List<DatabaseEvent> EVENTS = List.of(
@@ -124,7 +127,13 @@ public final class Samples {
                     new Measures(
                             Optional.of(Lsn.parse("0/5000000")),
                             Optional.of(Lsn.parse("0/4000000")),
-                            Optional.of(123L)),
+                            Optional.of(123L),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty()),
                     Optional.of(AT),
                     AT),
             new ProfileChosen(Profile.L3, "asked for", AT),
@@ -142,16 +151,23 @@ public final class Samples {
             new CooldownEnded(AT),
             new DatabaseEvent.StandbyStarted(4, AT),
             new DatabaseEvent.TakeoverStarted("out of luck", AT),
-            new TimelineBegun(TIMELINE.value(), 1, Optional.of(Lsn.parse("0/4000000")), Optional.of(AT), MEASURES, AT),
-            new RestoreStarted(RESTORED.timeline().timeline().value(), new Copy(SOURCE, true), AT),
-            new RestoreFailed("out of luck", AT),
+            new TimelineBegun(
+                    TIMELINE.value(),
+                    1,
+                    Optional.of(Lsn.parse("0/4000000")),
+                    Optional.of(AT),
+                    MEASURES,
+                    AT,
+                    Optional.empty()),
+            restoreStarted(RESTORED.timeline().timeline().value(), new Copy(SOURCE, true), AT),
+            new RestoreFailed("out of luck", AT, false),
             new TimelineReplaced(
                     StoredBase.of(RESTORED),
                     1,
                     4,
                     Lsn.parse("0/6000000"),
                     456,
-                    new Replacement(
+                    replacement(
                             Replacement.Kind.RESTORE,
                             "db1",
                             "app",
@@ -174,6 +190,15 @@ public final class Samples {
 
     public static DatabaseSpec spec(String databaseId) {
         return new DatabaseSpec(
-                databaseId, "app", "t1", "demo", "tnt_0123456789", Profile.L1, TIMELINE.value(), TUNABLES);
+                databaseId,
+                "app",
+                "t1",
+                "demo",
+                "tnt_0123456789",
+                Profile.L1,
+                TIMELINE.value(),
+                TUNABLES,
+                Optional.empty(),
+                Optional.empty());
     }
 }

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.event.EventFixtures.replacement;
+import static io.spg99.lifecycle.database.event.EventFixtures.restoreStarted;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.typesafe.config.Config;
@@ -72,7 +74,16 @@ final class ScheduledDatabase {
         answers = kit.createTestProbe();
         world = new World(
                 kit,
-                new HistoryServices(bucket, 0, Optional::empty).withDeletionTime(now -> new DeletionTime(now, gaps)));
+                new HistoryServices(
+                                bucket,
+                                0,
+                                Optional::empty,
+                                StorageLags.unbound(),
+                                group -> true,
+                                DeletionPolicy.FINAL,
+                                Optional.empty(),
+                                DeletionTime::of)
+                        .withDeletionTime(now -> new DeletionTime(now, gaps)));
         world.deletesTimelines.set(true);
         bucket.clock = world.clock;
         bucket.isDeleted = world.store.deletedTimelines::contains;
@@ -137,10 +148,6 @@ final class ScheduledDatabase {
         jumpTo(time);
     }
 
-    void passTo(String time) {
-        passTo(Instant.parse(time));
-    }
-
     /** Moves the clock while the platform is down. */
     void jumpTo(Instant time) {
         world.clockAdvances(Duration.between(now(), time));
@@ -199,9 +206,9 @@ final class ScheduledDatabase {
         base = new TimelineBase(timeline, 1, base.segmentSize(), start, base.firstWal());
         bucket.begin(base, rows);
         Replacement replacement =
-                new Replacement(kind, from.source().databaseId(), "app", Optional.of(now()), formerEnd, List.of());
+                replacement(kind, from.source().databaseId(), "app", Optional.of(now()), formerEnd, List.of());
         write(
-                new DatabaseEvent.RestoreStarted(timeline.value(), from, now()),
+                restoreStarted(timeline.value(), from, now()),
                 new DatabaseEvent.TimelineReplaced(
                         StoredBase.of(new Base("image", base)),
                         0,
@@ -225,7 +232,7 @@ final class ScheduledDatabase {
     }
 
     HistoryReply ask(PointRequest request) {
-        return answerTo(new Database.Points(request, answers.getRef()));
+        return answerTo(DatabaseFixtures.points(request, answers.getRef()));
     }
 
     HistoryReply locate(String point) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
 import static io.spg99.settings.DatabaseSetting.HISTORY_RETENTION;
 import static io.spg99.settings.DatabaseSetting.POINT_SCHEDULE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -23,7 +24,6 @@ import io.spg99.settings.PointSchedule.Periods;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
@@ -541,8 +541,8 @@ class ScheduledPointsTest {
 
         world.catalog.failures.set(Integer.MAX_VALUE);
         confirm.replyTo()
-                .tell(Optional.of(new QuorumEvent.Advanced(
-                        2, Samples.BASE.history().append(2, Samples.BASE.end()), end, List.of(), false)));
+                .tell(Optional.of(
+                        advanced(2, Samples.BASE.history().append(2, Samples.BASE.end()), end, List.of(), false)));
         world.awaitEvent(HistoryEvent.ScheduleCompared.class);
         world.awaitIdle();
         assertEquals(List.of(), database.points());

@@ -1,5 +1,10 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.acquire;
+import static io.spg99.lifecycle.database.DatabaseFixtures.delete;
+import static io.spg99.lifecycle.database.DatabaseFixtures.points;
+import static io.spg99.lifecycle.database.DatabaseFixtures.restore;
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -82,14 +87,14 @@ class ShardedDatabasesTest {
                     List.copyOf(get(databases.local()).actors().values()));
             return null;
         });
-        databases.host(ShardingKit.services(KIT, pools.getRef()), new NodeStates());
+        databases.host(ShardingKit.services(KIT, pools.getRef()), DatabaseFixtures.nodeStates());
         DatabaseReply created = get(creation);
         assertEquals(
                 "stopped",
                 assertInstanceOf(DatabaseReply.Accepted.class, created).view().state());
         assertInstanceOf(DatabaseReply.Described.class, get(databases.describe("sharded1")));
         assertInstanceOf(DatabaseReply.NotFound.class, get(databases.describe("nobody")));
-        databases.tell("sharded1", new LeaseCommand.Acquire("gw1", gateway.getRef()));
+        databases.tell("sharded1", acquire("gw1", gateway.getRef()));
         pools.expectMessageClass(PoolsCommand.Ended.class);
         pools.expectMessageClass(PoolsCommand.SetIdleTimeout.class);
         pools.expectMessageClass(PoolsCommand.FromGateway.class);
@@ -107,7 +112,7 @@ class ShardedDatabasesTest {
                 new Database.Create(Samples.spec("db1"), replies.getRef()),
                 new Database.Describe(replies.getRef()),
                 new Database.ClientWaits(new ClientOrigin("web", "10.0.0.7", "cron")),
-                new Database.Start(replies.getRef()),
+                start(replies.getRef()),
                 new Database.Start(true, replies.getRef()),
                 new Database.JobsDue(Instant.EPOCH, replies.getRef()),
                 new Database.Stop(replies.getRef()),
@@ -115,8 +120,8 @@ class ShardedDatabasesTest {
                 new Database.SleepIfUnused(replies.getRef()),
                 new Database.Change(Samples.TUNABLES, Optional.of(Profile.L2), replies.getRef()),
                 new Database.Scale(Profile.L3, replies.getRef()),
-                new Database.Delete(true, replies.getRef()),
-                new DatabaseReply.Accepted(view, 7),
+                delete(true, replies.getRef()),
+                new DatabaseReply.Accepted(view, 7, Optional.empty()),
                 new DatabaseReply.Described(view),
                 new DatabaseReply.Conflict("no"),
                 new DatabaseReply.NotFound(),
@@ -163,7 +168,8 @@ class ShardedDatabasesTest {
                 lsn,
                 SealRequest.Contents.BRANCH,
                 new TimelineOwner("db1", "demo", "app"),
-                copy.build());
+                copy.build(),
+                Optional.empty());
         NotableCommit drop = new NotableCommit(
                 Samples.AT,
                 lsn,
@@ -178,13 +184,14 @@ class ShardedDatabasesTest {
                 at,
                 "1d",
                 List.of(new History.Restore(
-                        "restore", Samples.AT, "app", at, "0/1", Optional.of("0/2"), List.of("gid"))),
+                        "restore", Samples.AT, "app", at, "0/1", Optional.of("0/2"), List.of("gid"), Optional.empty())),
                 List.of(new History.Commit(
                         Samples.AT,
                         "0/1",
                         "tnt",
                         List.of(new History.Change("delete", "table", "public.t", Optional.of(5L))),
-                        0)),
+                        0,
+                        false)),
                 true);
         ObjectMapper json = Json.MAPPER
                 .copy()
@@ -193,16 +200,17 @@ class ShardedDatabasesTest {
                 new Database.Locate(Moment.at(Samples.AT), asker),
                 new Database.Locate(Moment.NOW, asker),
                 new Database.Locate(Moment.named("v1"), asker),
-                new Database.Points(new PointRequest.Create("v1", Samples.SOURCE, Optional.of(Samples.AT)), asker),
-                new Database.Points(new PointRequest.Show(Optional.empty()), asker),
-                new Database.Points(new PointRequest.SetExpiry("v1", Optional.empty()), asker),
-                new Database.Points(new PointRequest.Delete("v1"), asker),
+                points(new PointRequest.Create("v1", Samples.SOURCE, Optional.of(Samples.AT)), asker),
+                points(new PointRequest.Show(Optional.empty()), asker),
+                points(new PointRequest.SetExpiry("v1", Optional.empty()), asker),
+                points(new PointRequest.Delete("v1"), asker),
                 new HistoryReply.Points(List.of(RestorePointView.of(Samples.POINT, Optional.of(1L)))),
                 new HistoryReply.NoSuchPoint(),
                 new Database.ShowHistory(Optional.of(lsn), 5, asker),
-                new Database.Restore(copy, KIT.<DatabaseReply>createTestProbe().getRef()),
+                restore(copy, KIT.<DatabaseReply>createTestProbe().getRef()),
                 new Database.ChangeGroup(
                         new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), true),
+                        Optional.empty(),
                         KIT.<DatabaseReply>createTestProbe().getRef()),
                 new NodeState(
                         "db1",
@@ -211,8 +219,10 @@ class ShardedDatabasesTest {
                         1,
                         Set.of(),
                         Set.of(),
-                        Set.of("bundled")),
-                new HistoryReply.Located(Samples.SOURCE),
+                        Set.of("bundled"),
+                        Optional.empty(),
+                        false),
+                new HistoryReply.Located(Samples.SOURCE, false),
                 new HistoryReply.Shown(history),
                 new HistoryReply.Outside(Samples.AT, "0/1", Samples.AT, "0/2"),
                 new HistoryReply.Conflict("no"),
@@ -221,22 +231,27 @@ class ShardedDatabasesTest {
                 new HistoryCommand.Archive(Samples.BASE, Samples.BASE.history(), lsn, List.of(), actor),
                 new HistoryCommand.Seal(seal, actor),
                 new HistoryCommand.Collect(Samples.BASE, Samples.AT, actor),
-                new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 5, actor),
+                new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 5, Optional.empty(), actor),
                 new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 0, at, actor),
                 new HistoryAnswer.Listed(
-                        new Commits(lsn, at, List.of()),
+                        new Commits(lsn, at, List.of(), Optional.empty()),
                         false,
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(List.of(lsn))),
                 new HistoryAnswer.Working(),
-                new HistoryAnswer.Failed("no bucket"),
+                new HistoryAnswer.Failed("no bucket", Optional.empty()),
                 new HistoryAnswer.Failed("no build", Optional.of("17-vector")),
                 new HistoryAnswer.Archived(),
                 new HistoryAnswer.SealMade(new Sealed("image", Samples.BASE, lsn, at, List.of("gid"), 7)),
                 new HistoryAnswer.SealRefused("no"),
                 new HistoryAnswer.Collected(new Retained(lsn, 2, 1, at)),
-                new HistoryAnswer.Listed(new Commits(lsn, at, List.of(drop)), true))) {
+                new HistoryAnswer.Listed(
+                        new Commits(lsn, at, List.of(drop), Optional.empty()),
+                        true,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()))) {
             Object read = KIT.serializationTestKit().verifySerialization(message, false);
             assertEquals(json.writeValueAsString(message), json.writeValueAsString(read));
         }

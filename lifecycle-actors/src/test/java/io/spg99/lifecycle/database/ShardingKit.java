@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.compute.generation.Relocation;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.metrics.FakeMeterStore;
@@ -82,7 +83,11 @@ final class ShardingKit {
                 DatabaseTimings.from(kit.system().settings().config()),
                 HandoffTimings.from(kit.system().settings().config()),
                 AutoscalerSettings.from(kit.system().settings().config()),
-                new MutableClock());
+                new MutableClock(),
+                HistoryServices.none(),
+                Relocation.NONE,
+                Optional.empty(),
+                SchedulerServices.unmeasured());
     }
 
     static Behavior<QuorumCommand> quorum() {

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -104,7 +106,7 @@ class SleepMaintenanceTest {
         becomeIdle();
         for (int second = 0; second < 8; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.report(new GenerationEvent.Load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
+            world.report(load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
             assertEquals("ready", state());
         }
         assertFalse(world.written().stream().anyMatch(DatabaseEvent.ProfileChosen.class::isInstance));
@@ -200,7 +202,7 @@ class SleepMaintenanceTest {
 
     /** A start changes nothing in a ready database, and its answer shows that all earlier messages were handled. */
     private String state() {
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         return world.accepted().state();
     }
 }

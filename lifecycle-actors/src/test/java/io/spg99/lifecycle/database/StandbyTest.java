@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
+import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,9 +23,7 @@ import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.pageserver.PageserverCommand;
-import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
@@ -77,7 +78,7 @@ class StandbyTest {
     }
 
     private void advanced(Lsn end) {
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, end, List.of(), false));
+        world.say(DatabaseFixtures.advanced(2, LINEAGE, end, List.of(), false));
         world.awaitIdle();
     }
 
@@ -241,7 +242,7 @@ class StandbyTest {
         world.pageserver
                 .expectMessageClass(PageserverCommand.Advance.class)
                 .replyTo()
-                .tell(new PageserverReply.Snapshot(Samples.TIMELINE, END, END, 1));
+                .tell(snapshot(Samples.TIMELINE, END, END, 1));
 
         reportsFor(10, END);
 
@@ -263,7 +264,7 @@ class StandbyTest {
         world.pageserver
                 .expectMessageClass(PageserverCommand.Advance.class)
                 .replyTo()
-                .tell(new PageserverReply.Snapshot(Samples.TIMELINE, END.plus(MB), END, 1));
+                .tell(snapshot(Samples.TIMELINE, END.plus(MB), END, 1));
 
         for (int second = 1; second <= 30; second++) {
             reportsFor(1, END.plus(second));
@@ -431,7 +432,7 @@ class StandbyTest {
         seconds(5);
         assertEquals(List.of(2, "none", 0.0), List.of(world.started.size(), state(), missing()));
 
-        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.database.tell(start(world.replies.getRef()));
         world.expectWritten(DatabaseEvent.GenerationStarting.class);
         assertEquals(
                 List.of(4, 2),
@@ -521,7 +522,7 @@ class StandbyTest {
                 world.catalog.changes.stream().noneMatch(change -> change.kind().equals("scale_state")));
         assertEquals(List.of(3, "ready", 1.0), List.of(view().generation(), view().state(), takeovers("completed")));
 
-        world.say(new QuorumEvent.Advanced(3, LINEAGE.append(3, END), END.plus(100), List.of(), false));
+        world.say(DatabaseFixtures.advanced(3, LINEAGE.append(3, END), END.plus(100), List.of(), false));
         assertEquals(OptionalInt.of(3), starts(4).writer());
     }
 
@@ -585,7 +586,7 @@ class StandbyTest {
 
     private void lacksTwentyMegabytes(Duration ordinaryStart) {
         starts(3);
-        world.report(new GenerationEvent.Load(2, SECOND, 1, 0, 0, false, Optional.of(ordinaryStart)));
+        world.report(load(2, SECOND, 1, 0, 0, false, Optional.of(ordinaryStart)));
         replayed(3, END);
         promised(writerCrashes(), END.plus(20 * MB));
         replayed(3, END);

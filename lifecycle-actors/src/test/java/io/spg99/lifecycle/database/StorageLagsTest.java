@@ -1,18 +1,21 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
+import static io.spg99.lifecycle.database.DatabaseFixtures.historyServices;
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.util.List;
@@ -36,8 +39,8 @@ class StorageLagsTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final FakeHistories histories = new FakeHistories();
     private final MutableClock scrapeTime = new MutableClock();
-    private final StorageLags lags = new StorageLags(scrapeTime, 8 * MIB);
-    private final World world = new World(KIT, new HistoryServices(histories, 0, Optional::empty, lags));
+    private final StorageLags lags = new StorageLags(scrapeTime, 8 * MIB, new DatabaseProblems());
+    private final World world = new World(KIT, historyServices(histories, 0, Optional::empty, lags));
 
     StorageLagsTest() {
         lags.bindTo(meters);
@@ -49,8 +52,7 @@ class StorageLagsTest {
     }
 
     private Advance write(long end) {
-        world.say(new QuorumEvent.Advanced(
-                2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), new Lsn(end), List.of(), false));
+        world.say(advanced(2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), new Lsn(end), List.of(), false));
         return world.pageserver.expectMessageClass(Advance.class);
     }
 
@@ -77,7 +79,7 @@ class StorageLagsTest {
 
         // Too little WAL is left for another snapshot.
         Lsn snapshot = new Lsn(139 * MIB);
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), snapshot, snapshot, 123));
+        advance.replyTo().tell(snapshot(advance.timeline(), snapshot, snapshot, 123));
         await(SNAPSHOT, 0);
         world.timePasses(Duration.ofSeconds(3));
         world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.empty());
@@ -91,11 +93,11 @@ class StorageLagsTest {
         Optional<SnapshotPlan> plan = Optional.of(new SnapshotPlan(64 * MIB, true, false));
 
         advance.replyTo().tell(new PageserverReply.Progress(advance.timeline(), ReplayCost.ASSUMED, plan));
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        world.report(load(2, Duration.ZERO, 0, 0, 0));
         await(SNAPSHOT, 0);
 
         world.timePasses(Duration.ofSeconds(31));
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        world.report(load(2, Duration.ZERO, 0, 0, 0));
         await(SNAPSHOT, 40 * MIB);
     }
 
@@ -118,8 +120,7 @@ class StorageLagsTest {
     @Test
     void givenAWritersEstimateOfARecovery_thenTheGaugeHasItUntilTheDatabaseStops() {
         behind();
-        world.report(
-                new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofMillis(12_500))));
+        world.report(load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofMillis(12_500))));
         await(RECOVERY, 12.5);
         world.database.tell(new Database.Stop(world.replies.getRef()));
         await(RECOVERY, 0);
@@ -128,9 +129,9 @@ class StorageLagsTest {
     @Test
     void givenTwoQuorums_thenASafekeepersLagIsTheLargerOne() {
         SafekeeperId id = SafekeeperId.ALL.getLast();
-        Consumer<Map<SafekeeperId, Long>> one = lags.quorumReporter();
+        Consumer<Map<SafekeeperId, Long>> one = lags.quorumReporter(SafekeeperGroup.FIRST);
         one.accept(Map.of(id, 700L));
-        lags.quorumReporter().accept(Map.of(id, 20L));
+        lags.quorumReporter(SafekeeperGroup.FIRST).accept(Map.of(id, 20L));
         assertEquals(700, safekeeperLag(id));
         assertEquals(0, safekeeperLag(SafekeeperId.ALL.getFirst()));
         one.accept(Map.of());

@@ -1,5 +1,9 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
+import static io.spg99.lifecycle.database.DatabaseFixtures.delete;
+import static io.spg99.lifecycle.database.DatabaseFixtures.load;
+import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -40,8 +44,7 @@ class StorageProgressTest {
     }
 
     private void report(boolean over) {
-        world.say(new QuorumEvent.Advanced(
-                2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), END, List.of(), over));
+        world.say(advanced(2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), END, List.of(), over));
     }
 
     private Advance running() {
@@ -83,17 +86,42 @@ class StorageProgressTest {
     @Test
     void givenAWriter_whenItsCacheNeedsASnapshot_thenTheReportIsRepeated() {
         Advance first = running();
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        world.report(load(2, Duration.ZERO, 0, 0, 0));
         awaitMailbox();
         assertNothingSent(world.pageserver);
 
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, true));
+        world.report(new GenerationEvent.Load(
+                2,
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                true,
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                Duration.ZERO));
         assertEquals(first, world.pageserver.receiveMessage());
     }
 
     private void reportCheckpoint(long at) {
-        world.report(
-                new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.empty(), Optional.of(new Lsn(at))));
+        world.report(new GenerationEvent.Load(
+                2,
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                false,
+                Optional.empty(),
+                Optional.of(new Lsn(at)),
+                false,
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                Duration.ZERO));
     }
 
     /** Returns the checkpoint that the Pageserver hears with this end of the WAL. */
@@ -127,7 +155,7 @@ class StorageProgressTest {
     void givenReportsEachSecond_thenTheWriterHearsOfProgressAndTheCatalogOfNothing() {
         Advance advance = running();
         Lsn end = new Lsn(4000);
-        PageserverReply snapshot = new PageserverReply.Snapshot(advance.timeline(), end, new Lsn(3000), 123);
+        PageserverReply snapshot = snapshot(advance.timeline(), end, new Lsn(3000), 123);
         advance.replyTo().tell(snapshot);
         world.awaitIdle();
         int views = world.catalog.views.size();
@@ -135,7 +163,7 @@ class StorageProgressTest {
         advance.replyTo().tell(snapshot);
         Optional<SnapshotPlan> plan = Optional.of(new SnapshotPlan(1 << 26, true, false));
         advance.replyTo().tell(new PageserverReply.Progress(advance.timeline(), ReplayCost.ASSUMED, plan));
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, true, Optional.of(Duration.ofSeconds(40))));
+        world.report(load(2, Duration.ZERO, 0, 0, 0, true, Optional.of(Duration.ofSeconds(40))));
 
         assertEquals(views, world.catalog.views.size());
         assertEquals(
@@ -191,7 +219,7 @@ class StorageProgressTest {
     @Test
     void givenASnapshotOfAllWal_whenTheTimelineMoves_thenNothingIsRepeated() {
         Advance advance = running();
-        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), END, new Lsn(3000), 123));
+        advance.replyTo().tell(snapshot(advance.timeline(), END, new Lsn(3000), 123));
         world.quorum.expectMessageClass(QuorumCommand.Horizon.class);
         world.owner.set(Optional.of(other.getRef()));
         checks(2);
@@ -201,7 +229,7 @@ class StorageProgressTest {
     @Test
     void givenADeletion_whenTheTimelineMoves_thenNothingIsRepeated() {
         running();
-        world.database.tell(new Database.Delete(true, world.replies.getRef()));
+        world.database.tell(delete(true, world.replies.getRef()));
         world.accepted();
         world.owner.set(Optional.of(other.getRef()));
         checks(1);

@@ -2,12 +2,12 @@ package io.spg99.lifecycle.database;
 
 import static io.spg99.lifecycle.database.Samples.AT;
 import static io.spg99.lifecycle.database.Samples.TIMELINE;
+import static io.spg99.lifecycle.database.event.EventFixtures.restoreStarted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
-import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
@@ -71,10 +71,10 @@ class StoredDatabaseTest {
     void givenARestore_whenItRunsOrHasFailed_thenItsTimelineIsInUse() {
         finishCreation();
 
-        events.add(new RestoreStarted(TARGET.value(), FROM_PARENT, AT));
+        events.add(restoreStarted(TARGET.value(), FROM_PARENT, AT));
         assertEquals(Set.of(TIMELINE, PARENT, TARGET), inUse(0));
 
-        events.add(new RestoreFailed("refused", AT));
+        events.add(new RestoreFailed("refused", AT, false));
         assertEquals(Set.of(TIMELINE, TARGET), inUse(0));
     }
 }

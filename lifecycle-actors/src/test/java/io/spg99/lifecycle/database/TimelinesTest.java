@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.lifecycle.database.event.EventFixtures.replacement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.lifecycle.database.event.Replacement;
@@ -33,7 +34,7 @@ class TimelinesTest {
             String[] words = text.split(" ", -1);
             Lsn to = new Lsn(Long.parseLong(words[1]));
             Replacement replacement =
-                    new Replacement(Replacement.Kind.valueOf(words[0]), "db1", "app", Optional.empty(), to, List.of());
+                    replacement(Replacement.Kind.valueOf(words[0]), "db1", "app", Optional.empty(), to, List.of());
             Lsn end = new Lsn(100L * former.size() + 90);
             former.add(new Timelines.Former(
                     StoredBase.of(Samples.RESTORED), Samples.AT, Samples.AT, end, 0, replacement, false));
@@ -47,6 +48,9 @@ class TimelinesTest {
                 Optional.empty(),
                 former,
                 List.of(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
                 Optional.empty());
 
         assertEquals(

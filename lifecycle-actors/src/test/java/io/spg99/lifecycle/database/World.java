@@ -318,11 +318,17 @@ final class World {
                                         .findAny()
                                         .map(spec -> generation(spec, adopter));
                             }
-                        })
+                        },
+                        Optional.empty(),
+                        SchedulerServices.unmeasured())
                 .with(scheduler)
                 .with(ReplicaServices.from(
                         CONFIG,
-                        new ReplicaPlacement(kit.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty()),
+                        new ReplicaPlacement(
+                                kit.system().address(),
+                                PeerNodes.UNKNOWN,
+                                writer -> Optional.empty(),
+                                node -> Optional.empty()),
                         new ReplicaMetrics(meters)));
         this.database = spawnDatabase();
     }
@@ -562,7 +568,7 @@ final class World {
     }
 
     QuorumCommand.Follow accepting(int generation) {
-        say(new GenerationEvent.Accepting(generation, Samples.WRITER));
+        say(new GenerationEvent.Accepting(generation, Samples.WRITER, false));
         QuorumCommand.Follow follow = quorum.expectMessageClass(QuorumCommand.Follow.class);
         assertEquals(generation, follow.generation());
         quorumEvents.set(follow.owner());
@@ -885,7 +891,7 @@ final class World {
                 return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
             }
             logins.clear();
-            return logins(databaseId, known);
+            return logins(databaseId, LoginScope.ALL, known);
         }
 
         @Override

@@ -59,7 +59,7 @@ class WriterWatchTest {
     }
 
     private void advanced(Lsn end) {
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, end, List.of(), false));
+        world.say(DatabaseFixtures.advanced(2, LINEAGE, end, List.of(), false));
         world.awaitIdle();
     }
 

@@ -32,11 +32,6 @@ public final class FakeMeterStore implements MeterStore {
     }
 
     @Override
-    public CompletionStage<Done> tidy() {
-        return CompletableFuture.completedStage(Done.getInstance());
-    }
-
-    @Override
     public Optional<String> exhausted() {
         return exhausted;
     }

@@ -168,7 +168,7 @@ class ClusterIT {
     void givenTheKeyThatServersCanRead_whenItIsShownToASafekeeper_thenItOpensNoWal() {
         int machine = MachineCluster.STORAGE_NODES.getFirst();
         WalSource safekeeper =
-                new WalSource(SafekeeperId.ALL.getFirst(), cluster.machines().address(machine), 17356);
+                new WalSource(SafekeeperId.ALL.getFirst(), cluster.machines().address(machine), 17356, null);
         TlsIdentity servers = PlatformPki.files(cluster.data(1).resolve("pki"), TlsIdentity.COMPUTE);
         ReplicationTarget target = WalFetch.target(safekeeper, new TimelineId("0".repeat(32)), servers, "test");
 

@@ -74,7 +74,8 @@ class EndingLoginsIT {
         directory = DevProcess.temporaryDirectory();
         cluster = LoopbackCluster.startOnDirectory(
                 directory,
-                List.of("control, compute, gateway, safekeeper, pageserver", "safekeeper", "gateway", "gateway"));
+                List.of("control, compute, gateway, safekeeper, pageserver", "safekeeper", "gateway", "gateway"),
+                "");
         JsonNode tenant = post("/v2/tenants", "{\"name\":\"bank\"}");
         // Each of the three Gateways gets a third of the 270 server connections.
         post("/v2/tenants/bank/dbs", "{\"name\":\"app\",\"size\":\"L4\"}");

@@ -2,6 +2,7 @@ package io.spg99.cluster.doctor;
 
 import io.spg99.storage.encryption.BucketKeyException;
 import io.spg99.storage.object.BucketProbe;
+import io.spg99.storage.object.RequestObserver;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,7 +64,7 @@ record BucketCheck(Target target, boolean writes, Clock clock) implements Check 
     }
 
     private List<Finding> bucket(S3Settings settings) {
-        try (BucketProbe probe = new BucketProbe(settings, LIMIT)) {
+        try (BucketProbe probe = new BucketProbe(settings, RequestObserver.NONE, LIMIT)) {
             Instant asked = clock.instant();
             BucketProbe.Listing listing = probe.list();
             Optional<Finding> time = listing.serverTime()

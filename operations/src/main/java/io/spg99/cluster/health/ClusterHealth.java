@@ -9,7 +9,6 @@ import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.http.Health.Problem;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +49,6 @@ public final class ClusterHealth {
     private volatile Instant startingUntil = Instant.MIN;
     private volatile List<Problem> problems = List.of();
     private volatile ClusterFigures figures = ClusterFigures.NONE;
-
-    /** For a caller to which no copy of the bucket is too old. */
-    public ClusterHealth(MeterRegistry meters) {
-        this(meters, ChronoUnit.MILLENNIA.getDuration());
-    }
 
     /** @param backupCopyAge a copy of the bucket that is older is a problem */
     public ClusterHealth(MeterRegistry meters, Duration backupCopyAge) {

@@ -28,17 +28,6 @@ public record ClusterView(
         Set<String> outdated,
         List<SafekeeperGroup> groups) {
 
-    /** A cluster that has only the first group. */
-    public ClusterView(
-            List<ClusterNode> nodes,
-            Set<Long> members,
-            Map<String, String> safekeepers,
-            List<StoreReport> stores,
-            Set<String> pageservers,
-            Set<String> outdated) {
-        this(nodes, members, safekeepers, stores, pageservers, outdated, List.of(SafekeeperGroup.FIRST));
-    }
-
     /** Returns the names of a group's three Safekeepers. */
     static List<String> membersOf(SafekeeperGroup group) {
         return SafekeeperId.ALL.stream().map(id -> group.qualify(id.value())).toList();

@@ -38,12 +38,10 @@ public final class HealthReporter {
         this.othersUseObjectStorage = othersUseObjectStorage;
     }
 
-    /** @param othersUseObjectStorage is run for each such answer of a collector; it must not block */
-    public static Behavior<Message> create(Runnable othersUseObjectStorage) {
-        return create(othersUseObjectStorage, () -> false);
-    }
-
-    /** @param starting tells, without blocking, whether some roles of the node are not running yet */
+    /**
+     * @param othersUseObjectStorage is run for each such answer of a collector; it must not block
+     * @param starting tells, without blocking, whether some roles of the node are not running yet
+     */
     public static Behavior<Message> create(Runnable othersUseObjectStorage, BooleanSupplier starting) {
         return Behaviors.setup(context -> {
             ActorRef<Receptionist.Listing> listings = context.messageAdapter(

@@ -19,10 +19,6 @@ record NodeFaults(String node, HealthSettings settings) {
     /** These words are in the message of a disk's fault if it names a database. */
     static final String TAKES_MOST = "takes most of it";
 
-    Optional<Fault> of(NodeReport.Disk disk) {
-        return of(disk, Optional.empty());
-    }
-
     /** @param onNode the database that takes most of the disk of the node's servers */
     Optional<Fault> of(NodeReport.Disk disk, Optional<DiskShares.Largest> onNode) {
         Optional<DiskShares.Largest> largest = onNode.filter(any -> disk.hasPostgres());
@@ -73,7 +69,7 @@ record NodeFaults(String node, HealthSettings settings) {
      */
     Optional<Fault> ofCacheShares(NodeReport.Disk disk, long growthBytes) {
         long room = disk.freeBytes() - settings.diskNearlyFull().on(disk);
-        if (!disk.hasPostgres() || of(disk).isPresent() || growthBytes <= room) {
+        if (!disk.hasPostgres() || of(disk, Optional.empty()).isPresent() || growthBytes <= room) {
             return Optional.empty();
         }
         return Optional.of(new Fault(

@@ -43,120 +43,10 @@ public record NodeReport(
     /** Further faults appear when the first ones are gone. */
     private static final int MOST_FAULTS = 40;
 
-    /** A report of a plain platform. */
-    public NodeReport(
-            String name,
-            long member,
-            Load load,
-            int databases,
-            Storage objectStorage,
-            List<Disk> disks,
-            List<CertificateFigures> certificates,
-            List<String> safekeepers,
-            Lag lag,
-            List<Fault> faults,
-            Set<String> builds,
-            @Nullable Integer landlockAbi,
-            @Nullable Instant backupCopyAt,
-            long clockAheadSeconds) {
-        this(
-                name,
-                member,
-                load,
-                databases,
-                objectStorage,
-                disks,
-                certificates,
-                safekeepers,
-                lag,
-                faults,
-                builds,
-                landlockAbi,
-                backupCopyAt,
-                clockAheadSeconds,
-                Keys.NONE);
-    }
-
-    /** A report of a node whose clock is right. */
-    public NodeReport(
-            String name,
-            long member,
-            Load load,
-            int databases,
-            Storage objectStorage,
-            List<Disk> disks,
-            List<CertificateFigures> certificates,
-            List<String> safekeepers,
-            Lag lag,
-            List<Fault> faults,
-            Set<String> builds,
-            @Nullable Integer landlockAbi,
-            @Nullable Instant backupCopyAt) {
-        this(
-                name,
-                member,
-                load,
-                databases,
-                objectStorage,
-                disks,
-                certificates,
-                safekeepers,
-                lag,
-                faults,
-                builds,
-                landlockAbi,
-                backupCopyAt,
-                0);
-    }
-
     public NodeReport {
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
         faults = MessageBounds.first(faults, MOST_FAULTS);
         bucketKeys = Objects.requireNonNullElse(bucketKeys, Keys.NONE);
-    }
-
-    /** A report without the Landlock ABI and without a copy. */
-    public NodeReport(
-            String name,
-            long member,
-            Load load,
-            int databases,
-            Storage objectStorage,
-            List<Disk> disks,
-            List<CertificateFigures> certificates,
-            List<String> safekeepers,
-            Lag lag,
-            List<Fault> faults,
-            Set<String> builds) {
-        this(
-                name,
-                member,
-                load,
-                databases,
-                objectStorage,
-                disks,
-                certificates,
-                safekeepers,
-                lag,
-                faults,
-                builds,
-                null,
-                null);
-    }
-
-    /** A report without builds. */
-    public NodeReport(
-            String name,
-            long member,
-            Load load,
-            int databases,
-            Storage objectStorage,
-            List<Disk> disks,
-            List<CertificateFigures> certificates,
-            List<String> safekeepers,
-            Lag lag,
-            List<Fault> faults) {
-        this(name, member, load, databases, objectStorage, disks, certificates, safekeepers, lag, faults, Set.of());
     }
 
     /** Stands in for the result of a check that has not ended. It has no CPUs, which no measured report can have. */
@@ -171,7 +61,12 @@ public record NodeReport(
                 List.of(),
                 List.of(),
                 new Lag(Map.of(), 0, 0),
-                List.of(fault));
+                List.of(fault),
+                Set.of(),
+                null,
+                null,
+                0,
+                Keys.NONE);
     }
 
     /** A wrong clock travels as a number, because a node of an earlier release cannot read a fault of that kind. */
@@ -220,7 +115,7 @@ public record NodeReport(
      * @param isPlain the node has used object storage without keys; false also if it does not know yet
      */
     public record Keys(List<String> held, List<String> saved, List<String> ofCopy, boolean isPlain) {
-        static final Keys NONE = new Keys(List.of(), List.of(), List.of(), false);
+        public static final Keys NONE = new Keys(List.of(), List.of(), List.of(), false);
     }
 
     /** How object storage works for the node. */

@@ -54,10 +54,6 @@ public final class ObjectStorageWatch {
     /** A real write has failed, and no probe has written since. */
     private boolean doubtsWrites;
 
-    public ObjectStorageWatch(RequestOutcomes requests, Probe probe, Duration interval, LongSupplier nanoTime) {
-        this(requests, probe, interval, nanoTime, Optional::empty);
-    }
-
     /** @param store returns the node's store once that is open, without blocking */
     public ObjectStorageWatch(
             RequestOutcomes requests,

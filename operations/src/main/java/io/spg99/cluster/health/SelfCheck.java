@@ -59,30 +59,7 @@ public final class SelfCheck implements AutoCloseable {
             List<String> safekeepers,
             Supplier<List<String>> failingSafekeepers,
             IntSupplier databases,
-            Supplier<Optional<PostgresBuilds>> builds) {
-
-        /** A node that runs no PostgreSQL. */
-        public Subject(
-                String name,
-                long member,
-                Disks disks,
-                Certificates certificates,
-                Optional<ObjectStorageWatch> objectStorage,
-                List<String> safekeepers,
-                Supplier<List<String>> failingSafekeepers,
-                IntSupplier databases) {
-            this(
-                    name,
-                    member,
-                    disks,
-                    certificates,
-                    objectStorage,
-                    safekeepers,
-                    failingSafekeepers,
-                    databases,
-                    Optional::empty);
-        }
-    }
+            Supplier<Optional<PostgresBuilds>> builds) {}
 
     /** @param unfit why the node cannot run databases; empty if it can */
     public record Result(NodeReport report, Optional<String> unfit) {}
@@ -102,16 +79,10 @@ public final class SelfCheck implements AutoCloseable {
 
     private volatile Supplier<List<String>> savedElsewhere = List::of;
 
-    public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters) {
-        this(node, settings, meters, List::of);
-    }
-
-    /** @param noticed returns the faults that other parts of the node have noticed; it may wait only for a disk */
-    public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters, Supplier<List<Fault>> noticed) {
-        this(node, settings, meters, noticed, Optional::empty);
-    }
-
-    /** @param largest returns the database that takes most of the disk of the node's servers, without blocking */
+    /**
+     * @param noticed returns the faults that other parts of the node have noticed; it may wait only for a disk
+     * @param largest returns the database that takes most of the disk of the node's servers, without blocking
+     */
     public SelfCheck(
             Subject node,
             HealthSettings settings,
@@ -132,12 +103,10 @@ public final class SelfCheck implements AutoCloseable {
                 Thread.ofPlatform().daemon().name(name).factory());
     }
 
-    /** @param results is called on one thread, after each examination */
-    public void start(Consumer<Result> results) {
-        start(results, fault -> {});
-    }
-
-    /** @param hangs is called on another thread, in each interval while no examination ends */
+    /**
+     * @param results is called on one thread, after each examination
+     * @param hangs is called on another thread, in each interval while no examination ends
+     */
     public void start(Consumer<Result> results, Consumer<Fault> hangs) {
         Runnable examine = logged(() -> {
             Result result = examine(ClusterClock.now());

@@ -1,6 +1,7 @@
 package io.spg99.cluster.input;
 
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,7 +39,8 @@ public final class Ports {
     public static int requireFree(String host, int port, String option) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(host, port == 0 ? FreePort.on(InetAddress.getByName(host)) : port));
+            socket.bind(new InetSocketAddress(
+                    host, port == 0 ? FreePort.on(InetAddress.getByName(host), PortRange.DEFAULT) : port));
             return socket.getLocalPort();
         } catch (IOException | IllegalArgumentException e) {
             throw new UserError(

@@ -37,16 +37,10 @@ public record IssuedIdentities(Path directory) implements Identities {
     }
 
     /**
-     * Generates a new key for each certificate that is due for renewal.
+     * Generates a new key for each certificate that is due for renewal. The certificate for clients is also due if it
+     * lacks one of the hosts.
      *
      * @param names the identities to check
-     */
-    public Map<String, SigningRequest> due(Collection<String> names, Clock clock) throws IOException {
-        return due(names, List.of(), clock);
-    }
-
-    /**
-     * Like {@link #due(Collection, Clock)}. The certificate for clients is also due if it lacks one of the hosts.
      */
     public Map<String, SigningRequest> due(Collection<String> names, List<String> hosts, Clock clock)
             throws IOException {

@@ -63,13 +63,9 @@ public record BackupCopy(
     /**
      * Makes one pass, and returns true if the copy has passed its check.
      *
+     * @param verifyWithin the passes read every object of the copy again within this time
      * @throws UserError if the user must change something first
      */
-    public boolean once() throws IOException {
-        return once(CopyPass.VERIFY_WITHIN);
-    }
-
-    /** @param verifyWithin the passes read every object of the copy again within this time */
     public boolean once(Duration verifyWithin) throws IOException {
         if (site.hasOwnCatalog()) {
             throw new UserError("a copy could not be recovered: " + Recovery.OWN_CATALOG);
@@ -116,12 +112,11 @@ public record BackupCopy(
                 : "if the copy has keys of its own, name their file in SPG99_BACKUP_KEY_FILE or spg99.backup.key-file";
     }
 
-    /** Begins a pass at each interval until the process ends. A pass that fails is reported, and ends nothing. */
-    public void repeat(Duration interval) throws InterruptedIOException {
-        repeat(interval, CopyPass.VERIFY_WITHIN);
-    }
-
-    /** @param verifyWithin as for {@link #once(Duration)} */
+    /**
+     * Begins a pass at each interval until the process ends. A pass that fails is reported, and ends nothing.
+     *
+     * @param verifyWithin as for {@link #once(Duration)}
+     */
     public void repeat(Duration interval, Duration verifyWithin) throws InterruptedIOException {
         while (true) {
             long began = System.nanoTime();

@@ -53,11 +53,6 @@ record PlatformKeys(
 
     private static final int API_KEY_BYTES = 32;
 
-    /** The keys of a plain platform. */
-    PlatformKeys(String masterKey, String apiKey, String caCertificate, String caKey, Map<String, String> bucket) {
-        this(masterKey, apiKey, caCertificate, caKey, bucket, null, null);
-    }
-
     PlatformKeys {
         bucket = Collections.unmodifiableMap(new TreeMap<>(bucket));
     }
@@ -88,7 +83,9 @@ record PlatformKeys(
                 Files.readString(apiKey).strip(),
                 Files.readString(pki.resolve(PlatformPki.CA)),
                 Files.readString(pki.resolve(PlatformPki.CA_KEY)),
-                bucket);
+                bucket,
+                null,
+                null);
     }
 
     /**
@@ -107,7 +104,9 @@ record PlatformKeys(
                         : Base64.getEncoder().encodeToString(random),
                 ca.certificate(),
                 ca.key(),
-                Map.of());
+                Map.of(),
+                null,
+                null);
     }
 
     PlatformKeys with(Optional<BucketKeys> ofBucket, Optional<BucketKeys> ofCopy) {

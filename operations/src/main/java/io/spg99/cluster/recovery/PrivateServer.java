@@ -57,6 +57,7 @@ final class PrivateServer {
                     programs,
                     user,
                     pgdata,
+                    Map.of(),
                     Map.of(
                             "shared_preload_libraries",
                             '"' + SocketLogin.library(programs).toString() + '"'),

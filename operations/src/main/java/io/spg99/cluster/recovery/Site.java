@@ -9,7 +9,6 @@ import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.S3ObjectStore;
 import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -49,8 +48,6 @@ public interface Site {
     /** Opening it writes nothing. */
     Bucket readBucket() throws IOException;
 
-    Bucket writeBucket() throws IOException;
-
     /** Like {@link #readBucket()}, with these keys instead of those of the settings. */
     Bucket readBucket(Optional<KeySource> keys) throws IOException;
 
@@ -63,9 +60,6 @@ public interface Site {
     Optional<Path> copyKeyFile();
 
     Recoveries recoveries(ObjectStore bucket, TimelineId platform);
-
-    /** Returns the PostgreSQL that the node would run, and unpacks it into the directory if necessary. */
-    PostgresBinaries postgres(Path directory, OsUser user) throws IOException;
 
     /** Like {@link #postgres}, with the builds that were added to this machine. */
     PostgresBuilds builds(Path directory, OsUser user) throws IOException;

@@ -45,7 +45,9 @@ class BackupCopyAgeTest {
                 List.of(),
                 Set.of(),
                 null,
-                copiedAt);
+                copiedAt,
+                0,
+                NodeReport.Keys.NONE);
     }
 
     private List<Double> series() {

@@ -1,5 +1,6 @@
 package io.spg99.cluster.health;
 
+import static io.spg99.cluster.health.HealthFixtures.clusterNode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,7 +60,8 @@ class DiagnosisTest {
 
     private void list(int machine, String state, boolean drained) {
         String name = "db" + machine;
-        nodes.put(name, new ClusterNode(name, address(machine), ROLES, "1", state, NOW, drained, null));
+        nodes.put(
+                name, new ClusterNode(name, address(machine), ROLES, "1", state, NOW, drained, null, null, null, null));
     }
 
     private void report(int machine, String safekeeper, Storage storage, long lagOfSk3, Instant at) {
@@ -72,7 +75,12 @@ class DiagnosisTest {
                 List.of(),
                 List.of(safekeeper),
                 new NodeReport.Lag(Map.of("sk3", lagOfSk3), machine, machine),
-                List.of());
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                0,
+                NodeReport.Keys.NONE);
         reports.put(report.name(), new Received(report, at));
     }
 
@@ -131,7 +139,7 @@ class DiagnosisTest {
         lose(2, state, false);
         assertFaults("member db2", "safekeeper db2", "pageserver db2");
         assertEquals(
-                new SafekeeperFigures("sk2", "db2", false, null),
+                new SafekeeperFigures("sk2", "db2", false, null, SafekeeperGroup.FIRST.number()),
                 diagnose().figures().safekeepers().get(1));
 
         startAll();
@@ -156,7 +164,7 @@ class DiagnosisTest {
         assertFaults("pageserver db1");
 
         pageservers.clear();
-        nodes.replaceAll((name, node) -> new ClusterNode(name, node.address(), List.of("safekeeper"), "1", "up"));
+        nodes.replaceAll((name, node) -> clusterNode(name, node.address(), List.of("safekeeper"), "1", "up"));
         assertFaults("pageserver null");
     }
 
@@ -180,7 +188,8 @@ class DiagnosisTest {
         assertFaults();
 
         report(1, "sk1", Storage.OK, LAG_LIMIT + 1, NOW);
-        stores.add(new StoreReport("0000000a", new SafekeeperId("sk2"), "", 9, 4, false));
+        stores.add(new StoreReport(
+                "0000000a", new SafekeeperId("sk2"), "", 9, 4, false, SafekeeperGroup.FIRST, Optional.empty()));
         assertFaults("safekeeper db2", "safekeeper db3");
         assertEquals(
                 "Safekeeper sk2 on db2 is copying databases from the other Safekeepers: 4 of 9 databases left",
@@ -192,7 +201,15 @@ class DiagnosisTest {
         list(4, "up", false);
         pageservers.add(address(4));
         report(4, "sk1", Storage.OK, 0, NOW);
-        stores.add(new StoreReport("0000000b", new SafekeeperId("sk1"), "another one runs", 0, -1, false));
+        stores.add(new StoreReport(
+                "0000000b",
+                new SafekeeperId("sk1"),
+                "another one runs",
+                0,
+                -1,
+                false,
+                SafekeeperGroup.FIRST,
+                Optional.empty()));
         assertFaults("safekeeper db4");
     }
 
@@ -212,15 +229,16 @@ class DiagnosisTest {
         Fault member = new Fault(Kind.MEMBER, "db1", "", "down", "start it");
         Fault disk = new Fault(Kind.DISK, "db2", "data", "9 MiB are free", "free some");
         ProblemHistory first = ProblemHistory.EMPTY.next(List.of(disk, member), NOW);
-        assertEquals(List.of(new Problem(Kind.DISK, "db2", "9 MiB are free", "free some", NOW)), first.problems());
+        assertEquals(
+                List.of(new Problem(Kind.DISK, "db2", "9 MiB are free", "free some", NOW, null)), first.problems());
 
         Instant later = NOW.plus(ProblemHistory.GRACE);
         ProblemHistory second =
                 first.next(List.of(new Fault(Kind.DISK, "db2", "data", "1 MiB is free", "free some"), member), later);
         assertEquals(
                 List.of(
-                        new Problem(Kind.MEMBER, "db1", "down", "start it", NOW),
-                        new Problem(Kind.DISK, "db2", "1 MiB is free", "free some", NOW)),
+                        new Problem(Kind.MEMBER, "db1", "down", "start it", NOW, null),
+                        new Problem(Kind.DISK, "db2", "1 MiB is free", "free some", NOW, null)),
                 second.problems());
         assertEquals(
                 List.of(),
@@ -243,7 +261,8 @@ class DiagnosisTest {
                 Set.of(),
                 null,
                 null,
-                -90);
+                -90,
+                NodeReport.Keys.NONE);
         reports.put("db2", new Received(report, NOW));
 
         assertFaults("clock db2");

@@ -55,8 +55,9 @@ class FailedDiskTest {
                 Optional.empty(),
                 List.of("sk1"),
                 List::of,
-                () -> 0);
-        check = new SelfCheck(node, DEFAULTS, new SimpleMeterRegistry());
+                () -> 0,
+                Optional::empty);
+        check = new SelfCheck(node, DEFAULTS, new SimpleMeterRegistry(), List::of, Optional::empty);
         assumeTrue("done".equals(shell.inputReader(UTF_8).readLine()), "needs root, mkfs.ext4 and a loop device");
     }
 

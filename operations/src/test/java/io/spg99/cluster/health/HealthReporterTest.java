@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class HealthReporterTest {
 
     private final BehaviorTestKit<HealthReporter.Message> reporter =
-            BehaviorTestKit.create(HealthReporter.create(() -> {}));
+            BehaviorTestKit.create(HealthReporter.create(() -> {}, () -> false));
     private final TestInbox<HealthCollector.Report> collector = TestInbox.create();
 
     /** Returns the message that the reporter gets when the first report is due. */
@@ -37,7 +38,8 @@ class HealthReporterTest {
 
         NodeReport report = collector.receiveMessage().report();
         Diagnosis diagnosis = new Diagnosis(
-                new ClusterView(List.of(), Set.of(7L), Map.of(), List.of(), Set.of(), Set.of()),
+                new ClusterView(
+                        List.of(), Set.of(7L), Map.of(), List.of(), Set.of(), Set.of(), List.of(SafekeeperGroup.FIRST)),
                 List.of(new Diagnosis.Received(report, Instant.EPOCH)),
                 Map.of(),
                 0,
@@ -61,7 +63,12 @@ class HealthReporterTest {
                 List.of(),
                 List.of(),
                 new NodeReport.Lag(Map.of(), 0, 0),
-                List.of());
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                0,
+                NodeReport.Keys.NONE);
 
         reporter.run(new HealthReporter.Examined(report));
         reporter.run(due);

@@ -40,7 +40,8 @@ class ObjectStorageWatchTest implements ObjectStorageWatch.Probe {
     private final RequestOutcomes requests = new RequestOutcomes();
     private final List<String> probes = new ArrayList<>();
     private long now;
-    private final ObjectStorageWatch watch = new ObjectStorageWatch(requests, this, Duration.ofSeconds(5), () -> now);
+    private final ObjectStorageWatch watch =
+            new ObjectStorageWatch(requests, this, Duration.ofSeconds(5), () -> now, Optional::empty);
 
     private boolean readsFail;
     private boolean writesFail;
@@ -187,6 +188,7 @@ class ObjectStorageWatchTest implements ObjectStorageWatch.Probe {
                 "pages",
                 "",
                 Optional.of(new S3Settings.Credentials("key", "secret", Optional.empty())),
+                Optional.empty(),
                 Optional.empty());
         try (BucketProbe probe = new BucketProbe(settings, RequestObserver.NONE, Duration.ofMinutes(1))) {
             assertEquals(Optional.empty(), probe.readMissing());

@@ -1,5 +1,6 @@
 package io.spg99.cluster.health;
 
+import static io.spg99.cluster.health.HealthFixtures.clusterNode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,7 +25,7 @@ class RoomFaultsTest {
     private Instant now = Instant.EPOCH;
 
     private static ClusterNode older(String name, String state) {
-        return new ClusterNode(name, name + ":17355", List.of("compute"), "1", state);
+        return clusterNode(name, name + ":17355", List.of("compute"), "1", state);
     }
 
     /** Sizes are in MB. Each node also has 50 MB of idle databases. */

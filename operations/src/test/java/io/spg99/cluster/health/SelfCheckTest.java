@@ -64,7 +64,9 @@ class SelfCheckTest {
             """)
     void theThresholdsSuitLargeAndSmallDisks(long totalMib, long freeMib, boolean isFault, boolean isUnfit) {
         Disk disk = disk(totalMib, freeMib);
-        assertEquals(isFault, new NodeFaults("db1", DEFAULTS).of(disk).isPresent());
+        assertEquals(
+                isFault,
+                new NodeFaults("db1", DEFAULTS).of(disk, Optional.empty()).isPresent());
         assertEquals(isUnfit, isUnfit(disk));
     }
 
@@ -158,8 +160,9 @@ class SelfCheckTest {
                 Optional.empty(),
                 List.of(),
                 List::of,
-                () -> 0);
-        try (SelfCheck check = new SelfCheck(node, DEFAULTS, meters)) {
+                () -> 0,
+                Optional::empty);
+        try (SelfCheck check = new SelfCheck(node, DEFAULTS, meters, List::of, Optional::empty)) {
             NodeReport report = check.examine(now).report();
             assertEquals(
                     List.of("data"), report.disks().stream().map(Disk::name).toList());
@@ -185,11 +188,13 @@ class SelfCheckTest {
                 Optional.empty(),
                 List.of(),
                 List::of,
-                () -> 0);
+                () -> 0,
+                Optional::empty);
         CompletableFuture<List<Fault>> hanging = new CompletableFuture<>();
         CountDownLatch examined = new CountDownLatch(1);
-        try (SelfCheck check = new SelfCheck(node, DEFAULTS, new SimpleMeterRegistry(), hanging::join)) {
-            check.start(result -> examined.countDown());
+        try (SelfCheck check =
+                new SelfCheck(node, DEFAULTS, new SimpleMeterRegistry(), hanging::join, Optional::empty)) {
+            check.start(result -> examined.countDown(), fault -> {});
             assertEquals(Optional.empty(), check.countInterval());
             for (int i = 0; i < 10; i++) {
                 check.countInterval();

@@ -80,6 +80,7 @@ class StallWatchTest {
                 Optional.empty(),
                 List.of(),
                 Instant.EPOCH,
+                Optional.empty(),
                 Optional.empty())));
     }
 

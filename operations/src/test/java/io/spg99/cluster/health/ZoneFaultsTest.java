@@ -53,6 +53,8 @@ class ZoneFaultsTest {
                 Instant.EPOCH,
                 false,
                 null,
-                zone == '-' ? null : String.valueOf(zone));
+                zone == '-' ? null : String.valueOf(zone),
+                null,
+                null);
     }
 }

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 
 class KeyFileTest {
 
-    private static final PlatformKeys KEYS = new PlatformKeys("AQID", "BAUG", "certificate", "key", Map.of("a", "b"));
+    private static final PlatformKeys KEYS =
+            new PlatformKeys("AQID", "BAUG", "certificate", "key", Map.of("a", "b"), null, null);
 
     private static final KeyFile.Cost CHEAP = new KeyFile.Cost(64, 2, 2);
 

@@ -1,5 +1,7 @@
 package io.spg99.cluster.rotation;
 
+import static io.spg99.cluster.health.HealthFixtures.clusterNode;
+
 import io.spg99.cluster.pki.CaFiles;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
@@ -104,7 +106,7 @@ final class TestNodes implements Peers {
         nodes.put(
                 name,
                 new Node(
-                        new ClusterNode(name, name + ":1", List.of(control ? "control" : "gateway"), "1", "up"),
+                        clusterNode(name, name + ":1", List.of(control ? "control" : "gateway"), "1", "up"),
                         new KeyHolder(new CaFiles(pki(name)), certificates, keys, loadTime)));
     }
 

@@ -90,7 +90,6 @@ public final class Protocol {
     static final int INT8_OID = 20;
     static final int TEXT_OID = 25;
     public static final byte STATUS_IDLE = 'I';
-    public static final byte STATUS_IN_TRANSACTION = 'T';
 
     private Protocol() {}
 }

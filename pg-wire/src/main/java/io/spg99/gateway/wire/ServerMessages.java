@@ -75,12 +75,9 @@ public final class ServerMessages {
         end(out, start);
     }
 
-    /** Names protocol 3.0. */
-    public static void negotiateProtocolVersion(ByteBuf out, List<String> unknownOptions) {
-        negotiateProtocolVersion(out, 0, unknownOptions);
-    }
-
     /**
+     * Names protocol 3.0.
+     *
      * @param minor the minor version that the client has asked for
      * @param unknownOptions names of the {@code _pq_.} parameters that are not supported
      */

@@ -24,11 +24,6 @@ public record AddedBuild(String name, String version, Path home, Set<String> ext
 
     private static final String CONTROL = ".control";
 
-    /** Describes a build without pgvector. */
-    public AddedBuild(String name, String version, Path home, Set<String> extensions) {
-        this(name, version, home, extensions, Optional.empty());
-    }
-
     /**
      * Examines the oldest major version in {@code directory}.
      *

@@ -41,18 +41,13 @@ public final class InstalledPostgres {
     private InstalledPostgres() {}
 
     /**
-     * Opens an installation of the bundled major version.
+     * Does the same for any major version.
      *
-     * @param home      has {@code bin}, {@code lib} and {@code share}, or is {@code /usr} for Debian's packages
+     * @param home has {@code bin}, {@code lib} and {@code share}, or is {@code /usr} for Debian's packages
      * @param directory for the platform's own; older ones there are removed
-     * @param user      must be able to run it
+     * @param user must be able to run it
      * @throws IOException if it cannot be used; the message says why
      */
-    public static PostgresBinaries open(Path home, Path directory, OsUser user) throws IOException {
-        return open(home, PostgresMajor.BUNDLED, directory, user);
-    }
-
-    /** Does the same for any major version. */
     public static PostgresBinaries open(Path home, PostgresMajor major, Path directory, OsUser user)
             throws IOException {
         PostgresBinaries binaries = copy(Installation.find(home, major, user), home, directory, user);

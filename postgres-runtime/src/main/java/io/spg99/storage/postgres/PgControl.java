@@ -18,14 +18,6 @@ import java.util.zip.CRC32C;
  */
 public final class PgControl {
 
-    /** @deprecated this is the value of PostgreSQL 17; use {@link PostgresMajor#controlVersion} */
-    @Deprecated
-    public static final int CONTROL_VERSION = 1700;
-
-    /** @deprecated this is the value of PostgreSQL 17; use {@link PostgresMajor#catalogVersion} */
-    @Deprecated
-    public static final int CATALOG_VERSION = 202406281;
-
     /** MOCK_AUTH_NONCE_LEN. */
     public static final int NONCE_LENGTH = 32;
 

@@ -42,7 +42,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
      */
     public record Layout(String programs, String libraries, String shared) {
 
-        static final Layout PREFIX = new Layout("bin", "lib/postgresql", "share/postgresql");
+        public static final Layout PREFIX = new Layout("bin", "lib/postgresql", "share/postgresql");
     }
 
     /** In a container that has no huge pages, PostgreSQL can map them, and is killed when it first uses one. */
@@ -59,16 +59,6 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
             "pg_restore",
             "psql",
             "vacuumdb");
-
-    /** In the layout of the artifact. */
-    public PostgresBinaries(Path home, String version) {
-        this(home, version, Layout.PREFIX);
-    }
-
-    /** The bundled PostgreSQL in another layout. */
-    public PostgresBinaries(Path home, String version, Layout layout) {
-        this(home, version, layout, "");
-    }
 
     /** Whether an operator has installed this PostgreSQL, so that no release of the platform was tested with it. */
     public boolean isInstalled() {
@@ -161,7 +151,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
                 FileTree.delete(aside);
             }
         }
-        return new PostgresBinaries(home, version);
+        return new PostgresBinaries(home, version, Layout.PREFIX, "");
     }
 
     /** Path of {@code postgres}, {@code initdb} or {@code pg_ctl}. An installed build also has those of an upgrade. */

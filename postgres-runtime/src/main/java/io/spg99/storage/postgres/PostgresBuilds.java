@@ -124,12 +124,10 @@ public final class PostgresBuilds implements AutoCloseable {
         return List.copyOf(added.values());
     }
 
-    /** Returns the added build that new databases of the bundled major version get, or empty for the standard one. Blocks. */
-    public Optional<String> forNewDatabases() {
-        return forNewDatabases(build -> true);
-    }
-
-    /** The same among the builds that {@code allowed} accepts. */
+    /**
+     * Returns the added build that new databases of the bundled major version get, or empty for the standard one. Only
+     * builds that {@code allowed} accepts count. Blocks.
+     */
     public Optional<String> forNewDatabases(Predicate<String> allowed) {
         return standard.isInstalled() ? Optional.empty() : preferred(PostgresMajor.BUNDLED, allowed);
     }

@@ -100,17 +100,6 @@ public final class PostgresProcess {
                 Consumer<String> log) {
             this(binaries, user, dataDirectory, environment, settings, held, log, List.of());
         }
-
-        /** With the environment that every server has. */
-        public Launch(
-                PostgresBinaries binaries,
-                OsUser user,
-                Path dataDirectory,
-                Map<String, String> settings,
-                boolean held,
-                Consumer<String> log) {
-            this(binaries, user, dataDirectory, Map.of(), settings, held, log);
-        }
     }
 
     /** How to stop. */

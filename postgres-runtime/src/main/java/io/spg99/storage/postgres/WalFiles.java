@@ -10,10 +10,6 @@ import java.util.List;
 /** Names and headers of the files in {@code pg_wal} (access/xlog_internal.h). */
 public final class WalFiles {
 
-    /** @deprecated this is the value of PostgreSQL 17; use {@link PostgresMajor#walMagic} */
-    @Deprecated
-    public static final int PAGE_MAGIC = 0xD116;
-
     /** XLOG_BLCKSZ. */
     public static final int PAGE = 8192;
 

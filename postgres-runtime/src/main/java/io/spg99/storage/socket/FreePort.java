@@ -36,9 +36,4 @@ public final class FreePort {
             }
         }
     }
-
-    /** Returns a free port of {@link PortRange#DEFAULT}. */
-    public static int on(InetAddress host) throws IOException {
-        return on(host, PortRange.DEFAULT);
-    }
 }

@@ -45,9 +45,10 @@ class ConfinementTest {
 
     private PostgresProcess.Launch launch() throws IOException {
         return new PostgresProcess.Launch(
-                new PostgresBinaries(directory.resolve("17"), "17"),
+                new PostgresBinaries(directory.resolve("17"), "17", PostgresBinaries.Layout.PREFIX, ""),
                 OsUser.forPostgres(),
                 directory.resolve("data"),
+                Map.of(),
                 Map.of(),
                 false,
                 line -> {});

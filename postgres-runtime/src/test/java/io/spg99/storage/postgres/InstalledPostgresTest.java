@@ -134,7 +134,7 @@ class InstalledPostgresTest {
             PostgresBinaries before = builds.named(debian.name());
             Files.writeString(home.resolve("share/postgresql/17/extension/vector.control"), "default_version = '1'\n");
 
-            assertEquals(Optional.of(debian.name()), builds.forNewDatabases());
+            assertEquals(Optional.of(debian.name()), builds.forNewDatabases(build -> true));
             assertTrue(Files.exists(builds.named(debian.name()).extensions().resolve("vector.control")));
             assertTrue(Files.exists(before.program("postgres")));
             assertEquals(Set.of(), builds.missing());
@@ -218,7 +218,7 @@ class InstalledPostgresTest {
     }
 
     private PostgresBinaries open(Path named) throws IOException {
-        return InstalledPostgres.open(named, own, platform.user());
+        return InstalledPostgres.open(named, PostgresMajor.BUNDLED, own, platform.user());
     }
 
     /** Like the real one, this initdb looks for its files relative to its own place. */

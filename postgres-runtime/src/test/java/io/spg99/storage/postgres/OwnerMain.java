@@ -12,7 +12,8 @@ final class OwnerMain {
     private OwnerMain() {}
 
     public static void main(String[] arguments) throws Exception {
-        PostgresBinaries binaries = new PostgresBinaries(Path.of(arguments[0]), "test");
+        PostgresBinaries binaries =
+                new PostgresBinaries(Path.of(arguments[0]), "test", PostgresBinaries.Layout.PREFIX, "");
         OsUser user = OsUser.forPostgres();
         Path pgdata = user.createPrivateDirectory(Path.of(arguments[1]).resolve("pgdata"));
         Programs.run(
@@ -26,6 +27,7 @@ final class OwnerMain {
                         binaries,
                         user,
                         pgdata,
+                        Map.of(),
                         Map.of(
                                 "listen_addresses",
                                 "",

@@ -59,6 +59,7 @@ class PostgresProcessTest {
                 platform.binaries(),
                 platform.user(),
                 pgdata,
+                Map.of(),
                 settings,
                 false,
                 PostgresLog.sink(Map.of("database", "test", "generation", "0"))));

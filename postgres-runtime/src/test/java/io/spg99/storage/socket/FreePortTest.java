@@ -35,14 +35,14 @@ class FreePortTest {
     void whenManyPortsAreChosenBeforeAnyIsBound_thenNoneIsChosenTwice() throws IOException {
         Set<Integer> chosen = new HashSet<>();
         for (int i = 0; i < 1000; i++) {
-            int port = FreePort.on(InetAddress.getLoopbackAddress());
+            int port = FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
             assertTrue(chosen.add(port), "port " + port + " was chosen twice");
         }
     }
 
     @Test
     void whenAPortIsChosen_thenItCanBeBound_andNoOutgoingConnectionHasIt() throws IOException {
-        int port = FreePort.on(InetAddress.getLoopbackAddress());
+        int port = FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
         assertTrue(port < 32_768, "port " + port);
         new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
     }

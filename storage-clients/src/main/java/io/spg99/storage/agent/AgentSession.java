@@ -65,21 +65,9 @@ public final class AgentSession {
 
     private AgentSession() {}
 
-    /** @deprecated Name a limit. This form has {@link #WORK_LIMIT}. */
-    @Deprecated
-    public static Connection open(Path socket) throws SQLException {
-        return open(socket, DATABASE, "", WORK_LIMIT);
-    }
-
     /** Opens a session in the agent's own database. */
     public static Connection open(Path socket, Duration limit) throws SQLException {
         return open(socket, DATABASE, "", limit);
-    }
-
-    /** @deprecated Name a limit. This form has {@link #WORK_LIMIT}. */
-    @Deprecated
-    public static Connection open(Path socket, String database, String options) throws SQLException {
-        return open(socket, database, options, WORK_LIMIT);
     }
 
     /** The value of the startup parameter {@code options}: the agent's own settings, and then {@code more}. */

@@ -44,11 +44,6 @@ public interface OwnerRules {
         void apply(long postmaster, Path socket, String database, String role, Optional<String> locale)
                 throws SQLException;
 
-        /** A released method, from before {@code locale} was added. */
-        default void apply(long postmaster, Path socket, String database, String role) throws SQLException {
-            apply(postmaster, socket, database, role, Optional.empty());
-        }
-
         @Override
         void close();
     }

@@ -84,19 +84,6 @@ public final class QuietSession implements AutoCloseable {
         this.in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
     }
 
-    /** @deprecated Name a limit. This form has {@link AgentSession#WORK_LIMIT}. */
-    @Deprecated
-    public static QuietSession open(Path socket, String database, String options) throws IOException {
-        return open(socket, database, options, AgentSession.WORK_LIMIT);
-    }
-
-    /** @deprecated Name a limit. This form has {@link AgentSession#WORK_LIMIT}. */
-    @Deprecated
-    public static QuietSession open(Path socket, String database, String role, String application, String options)
-            throws IOException {
-        return open(socket, database, role, application, options, AgentSession.WORK_LIMIT);
-    }
-
     /**
      * Opens an {@link AgentSession}.
      *

@@ -16,11 +16,6 @@ import java.util.Optional;
 public record Commits(
         Lsn end, Optional<Instant> lastCommitAt, List<NotableCommit> notable, Optional<Instant> setBackTo) {
 
-    /** Of commits whose times are in order. */
-    public Commits(Lsn end, Optional<Instant> lastCommitAt, List<NotableCommit> notable) {
-        this(end, lastCommitAt, notable, Optional.empty());
-    }
-
     public Commits {
         notable = List.copyOf(notable);
     }

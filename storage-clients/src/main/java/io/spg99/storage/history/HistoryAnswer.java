@@ -25,10 +25,6 @@ public sealed interface HistoryAnswer extends StorageMessage {
         public Failed {
             reason = MessageBounds.text(reason);
         }
-
-        public Failed(String reason) {
-            this(reason, Optional.empty());
-        }
     }
 
     record Archived() implements HistoryAnswer {}
@@ -62,19 +58,5 @@ public sealed interface HistoryAnswer extends StorageMessage {
             Optional<Lsn> earliest,
             Optional<Map<String, Set<String>>> builds,
             Optional<List<Lsn>> cuts)
-            implements HistoryAnswer {
-
-        public Listed(
-                Commits commits, boolean more, Optional<Lsn> earliest, Optional<Map<String, Set<String>>> builds) {
-            this(commits, more, earliest, builds, Optional.empty());
-        }
-
-        public Listed(Commits commits, boolean more, Optional<Lsn> earliest) {
-            this(commits, more, earliest, Optional.empty());
-        }
-
-        public Listed(Commits commits, boolean more) {
-            this(commits, more, Optional.empty());
-        }
-    }
+            implements HistoryAnswer {}
 }

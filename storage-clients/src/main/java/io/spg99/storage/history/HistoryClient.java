@@ -107,7 +107,7 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                 base.timeline(),
                 HistoryAnswer.Listed.class,
-                replyTo -> new HistoryCommand.ListCommits(base, since, before, limit, replyTo));
+                replyTo -> new HistoryCommand.ListCommits(base, since, before, limit, Optional.empty(), replyTo));
     }
 
     @Override
@@ -122,16 +122,15 @@ public final class HistoryClient implements TimelineHistories {
                         .orElseGet(() -> listed.earliest().stream().toList()));
     }
 
-    /** Verifies or repairs a database, which can take hours. */
-    public CompletionStage<IntegrityReport> inspect(Inspection inspection) {
-        return inspect(inspection, HistoryClient::alwaysWanted);
-    }
-
     private static CompletionStage<Boolean> alwaysWanted() {
         return CompletableFuture.completedStage(true);
     }
 
-    /** @param isWanted is asked regularly. Once it says no, the work ends with a {@link CancellationException} */
+    /**
+     * Verifies or repairs a database, which can take hours.
+     *
+     * @param isWanted is asked regularly. Once it says no, the work ends with a {@link CancellationException}
+     */
     public CompletionStage<IntegrityReport> inspect(
             Inspection inspection, Supplier<CompletionStage<Boolean>> isWanted) {
         TimelineId timeline = inspection.timelines().isEmpty()

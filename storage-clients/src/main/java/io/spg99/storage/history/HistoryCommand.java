@@ -53,11 +53,5 @@ public sealed interface HistoryCommand extends StorageMessage {
             int limit,
             Optional<Instant> cutsAt,
             ActorRef<HistoryAnswer> replyTo)
-            implements HistoryCommand {
-
-        public ListCommits(
-                TimelineBase base, Instant since, Optional<Lsn> before, int limit, ActorRef<HistoryAnswer> replyTo) {
-            this(base, since, before, limit, Optional.empty(), replyTo);
-        }
-    }
+            implements HistoryCommand {}
 }

@@ -50,87 +50,6 @@ public record SealRequest(
         trial = Objects.requireNonNullElse(trial, Optional.empty());
     }
 
-    /** Somebody has asked for the seal. */
-    public SealRequest(
-            TimelineId timeline,
-            String image,
-            TimelineBase source,
-            Cut cut,
-            Lsn notBefore,
-            Contents contents,
-            TimelineOwner owner,
-            Optional<String> build,
-            Optional<Prepare> prepare,
-            List<RoleLogin> passwords,
-            Optional<SharedLogins> shared,
-            List<String> libraries,
-            Optional<Trial> trial) {
-        this(
-                timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared, libraries,
-                trial, false);
-    }
-
-    /** The seal is no trial. */
-    public SealRequest(
-            TimelineId timeline,
-            String image,
-            TimelineBase source,
-            Cut cut,
-            Lsn notBefore,
-            Contents contents,
-            TimelineOwner owner,
-            Optional<String> build,
-            Optional<Prepare> prepare,
-            List<RoleLogin> passwords,
-            Optional<SharedLogins> shared,
-            List<String> libraries) {
-        this(
-                timeline,
-                image,
-                source,
-                cut,
-                notBefore,
-                contents,
-                owner,
-                build,
-                prepare,
-                passwords,
-                shared,
-                libraries,
-                Optional.empty());
-    }
-
-    /** The seal preloads no library of the database. */
-    public SealRequest(
-            TimelineId timeline,
-            String image,
-            TimelineBase source,
-            Cut cut,
-            Lsn notBefore,
-            Contents contents,
-            TimelineOwner owner,
-            Optional<String> build,
-            Optional<Prepare> prepare,
-            List<RoleLogin> passwords,
-            Optional<SharedLogins> shared) {
-        this(timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared, List.of());
-    }
-
-    /** The seal treats shared roles like any others. */
-    public SealRequest(
-            TimelineId timeline,
-            String image,
-            TimelineBase source,
-            Cut cut,
-            Lsn notBefore,
-            Contents contents,
-            TimelineOwner owner,
-            Optional<String> build,
-            Optional<Prepare> prepare,
-            List<RoleLogin> passwords) {
-        this(timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, Optional.empty());
-    }
-
     /** The seal sets no passwords. */
     public SealRequest(
             TimelineId timeline,
@@ -142,20 +61,21 @@ public record SealRequest(
             TimelineOwner owner,
             Optional<String> build,
             Optional<Prepare> prepare) {
-        this(timeline, image, source, cut, notBefore, contents, owner, build, prepare, List.of());
-    }
-
-    /** The new timeline has the source's rows unchanged. */
-    public SealRequest(
-            TimelineId timeline,
-            String image,
-            TimelineBase source,
-            Cut cut,
-            Lsn notBefore,
-            Contents contents,
-            TimelineOwner owner,
-            Optional<String> build) {
-        this(timeline, image, source, cut, notBefore, contents, owner, build, Optional.empty());
+        this(
+                timeline,
+                image,
+                source,
+                cut,
+                notBefore,
+                contents,
+                owner,
+                build,
+                prepare,
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                false);
     }
 
     /** The new timeline keeps the source's build. */
@@ -167,7 +87,7 @@ public record SealRequest(
             Lsn notBefore,
             Contents contents,
             TimelineOwner owner) {
-        this(timeline, image, source, cut, notBefore, contents, owner, Optional.empty());
+        this(timeline, image, source, cut, notBefore, contents, owner, Optional.empty(), Optional.empty());
     }
 
     /** Returns the reason, for users, why a database with these slots stays in its group. */
@@ -254,18 +174,7 @@ public record SealRequest(
      * @param maxStorageBytes the branch's storage limit; zero if it has none
      */
     public record Prepare(
-            Preparation steps, String role, String profile, Optional<String> locale, long maxStorageBytes) {
-
-        /** The branch has no storage limit. */
-        public Prepare(Preparation steps, String role, String profile, Optional<String> locale) {
-            this(steps, role, profile, locale, 0);
-        }
-
-        /** A released constructor, from before {@code locale} was added. */
-        public Prepare(Preparation steps, String role, String profile) {
-            this(steps, role, profile, Optional.empty());
-        }
-    }
+            Preparation steps, String role, String profile, Optional<String> locale, long maxStorageBytes) {}
 
     /** The timeline of a trial is only ever deleted. */
     public enum Trial {

@@ -36,40 +36,6 @@ public record Sealed(
         effects = List.copyOf(effects);
     }
 
-    /** The seal has found no effects. */
-    public Sealed(
-            String image,
-            TimelineBase base,
-            Lsn cut,
-            Optional<Instant> lastCommitAt,
-            List<String> preparedTransactions,
-            long storedBytes,
-            Optional<Long> sharedBytes,
-            List<String> affectedIndexes) {
-        this(
-                image,
-                base,
-                cut,
-                lastCommitAt,
-                preparedTransactions,
-                storedBytes,
-                sharedBytes,
-                affectedIndexes,
-                List.of());
-    }
-
-    /** The seal was no upgrade. */
-    public Sealed(
-            String image,
-            TimelineBase base,
-            Lsn cut,
-            Optional<Instant> lastCommitAt,
-            List<String> preparedTransactions,
-            long storedBytes,
-            Optional<Long> sharedBytes) {
-        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, sharedBytes, List.of());
-    }
-
     public Sealed(
             String image,
             TimelineBase base,
@@ -77,7 +43,7 @@ public record Sealed(
             Optional<Instant> lastCommitAt,
             List<String> preparedTransactions,
             long storedBytes) {
-        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.empty());
+        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.empty(), List.of(), List.of());
     }
 
     public Sealed withSharedBytes(long bytes) {

@@ -37,10 +37,6 @@ public final class BucketProbe implements AutoCloseable {
     private final S3ObjectStore store;
 
     /** @param limit for each call, with its retries */
-    public BucketProbe(S3Settings settings, Duration limit) {
-        this(settings, RequestObserver.NONE, limit);
-    }
-
     public BucketProbe(S3Settings settings, RequestObserver observer, Duration limit) {
         this.settings = settings;
         this.store = new S3ObjectStore(settings, settings.isGoogle(), observer, BucketLimits.ofProbe(limit));

@@ -116,17 +116,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private final @Nullable String kmsKeyId;
     private final BucketLimits limits;
 
-    public S3ObjectStore(S3Settings settings) {
-        this(settings, RequestObserver.NONE);
-    }
-
     public S3ObjectStore(S3Settings settings, RequestObserver observer) {
         this(settings, settings.isGoogle(), observer, BucketLimits.DEFAULT);
-    }
-
-    /** With other time limits. */
-    S3ObjectStore(S3Settings settings, BucketLimits limits) {
-        this(settings, settings.isGoogle(), RequestObserver.NONE, limits);
     }
 
     /** @param google the server is Google Cloud Storage */

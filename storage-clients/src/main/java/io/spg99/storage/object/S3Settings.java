@@ -23,21 +23,6 @@ public record S3Settings(
         Optional<Path> caFile,
         Optional<Encryption> encryption) {
 
-    public S3Settings(
-            Optional<URI> endpoint,
-            String region,
-            String bucket,
-            String prefix,
-            Optional<Credentials> credentials,
-            Optional<Path> caFile) {
-        this(endpoint, region, bucket, prefix, credentials, caFile, Optional.empty());
-    }
-
-    public S3Settings(
-            Optional<URI> endpoint, String region, String bucket, String prefix, Optional<Credentials> credentials) {
-        this(endpoint, region, bucket, prefix, credentials, Optional.empty());
-    }
-
     boolean isGoogle() {
         return endpoint.filter(S3Settings::isGoogle).isPresent();
     }
@@ -68,10 +53,6 @@ public record S3Settings(
      * @param sessionToken of a key that is valid for some time
      */
     public record Credentials(String accessKey, String secretKey, Optional<String> sessionToken) {
-
-        public Credentials(String accessKey, String secretKey) {
-            this(accessKey, secretKey, Optional.empty());
-        }
 
         @Override
         public String toString() {

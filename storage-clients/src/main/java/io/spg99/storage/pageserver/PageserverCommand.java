@@ -57,48 +57,6 @@ public sealed interface PageserverCommand extends StorageMessage {
             sources = List.copyOf(sources);
         }
 
-        /** A released constructor, from before {@code tenant} was added. */
-        public Advance(
-                TimelineBase base,
-                String image,
-                WalHistory history,
-                Lsn end,
-                List<WalSource> sources,
-                boolean over,
-                boolean booting,
-                ActorRef<PageserverReply> replyTo,
-                Optional<Lsn> snapshot,
-                Optional<Lsn> checkpoint) {
-            this(base, image, history, end, sources, over, booting, replyTo, snapshot, checkpoint, Optional.empty());
-        }
-
-        /** For a writer that follows no plan. */
-        public Advance(
-                TimelineBase base,
-                String image,
-                WalHistory history,
-                Lsn end,
-                List<WalSource> sources,
-                boolean over,
-                boolean booting,
-                ActorRef<PageserverReply> replyTo,
-                Optional<Lsn> snapshot) {
-            this(base, image, history, end, sources, over, booting, replyTo, snapshot, Optional.empty());
-        }
-
-        /** As an earlier release sends it. */
-        public Advance(
-                TimelineBase base,
-                String image,
-                WalHistory history,
-                Lsn end,
-                List<WalSource> sources,
-                boolean over,
-                boolean booting,
-                ActorRef<PageserverReply> replyTo) {
-            this(base, image, history, end, sources, over, booting, replyTo, Optional.empty());
-        }
-
         @Override
         public TimelineId timeline() {
             return base.timeline();

@@ -1,7 +1,6 @@
 package io.spg99.storage.pageserver;
 
 import io.spg99.storage.wal.TimelineId;
-import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -16,10 +15,5 @@ public interface PageserverDirectory {
     /** Returns false for a node whose older version must not work on any timeline's history. */
     default boolean mayWork(Address node) {
         return true;
-    }
-
-    /** All that can be reached. Any of them may have looked after a timeline before. */
-    default List<ActorRef<PageserverCommand>> all() {
-        return List.of();
     }
 }

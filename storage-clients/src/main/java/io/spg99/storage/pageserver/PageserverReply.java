@@ -20,24 +20,14 @@ public sealed interface PageserverReply extends StorageMessage {
      */
     record Snapshot(
             TimelineId timeline, Lsn end, Lsn horizon, long storedBytes, Optional<Long> liveBytes, long sharedBytes)
-            implements PageserverReply {
-
-        public Snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes) {
-            this(timeline, end, horizon, storedBytes, Optional.empty(), 0);
-        }
-    }
+            implements PageserverReply {}
 
     /**
      * The Pageserver is ready for the next snapshot, or is advancing with it. Only this lets a writer be slowed.
      *
      * @param plan present if the asker has named a checkpoint
      */
-    record Progress(TimelineId timeline, ReplayCost cost, Optional<SnapshotPlan> plan) implements PageserverReply {
-
-        public Progress(TimelineId timeline, ReplayCost cost) {
-            this(timeline, cost, Optional.empty());
-        }
-    }
+    record Progress(TimelineId timeline, ReplayCost cost, Optional<SnapshotPlan> plan) implements PageserverReply {}
 
     record Forgotten(TimelineId timeline) implements PageserverReply {}
 }

@@ -55,7 +55,6 @@ public final class ReceptionistPageservers implements PageserverDirectory {
                 .map(Named::actor);
     }
 
-    @Override
     public List<ActorRef<PageserverCommand>> all() {
         return reachable.stream().map(Named::actor).toList();
     }

@@ -93,7 +93,7 @@ final class AcceptorRequests {
     /** The peers that have the chosen WAL: those that had it at the choice, and those established since. */
     private List<WalSource> donorsFor(Acceptor receiver, QuorumDecision chosen) {
         List<WalSource> donors = new ArrayList<>(chosen.donors());
-        for (WalSource source : proposer.acceptors.sources(Acceptor::isEstablished)) {
+        for (WalSource source : proposer.acceptors.sources(Acceptor::isEstablished, any -> true)) {
             if (!donors.contains(source)) {
                 donors.add(source);
             }
@@ -119,7 +119,7 @@ final class AcceptorRequests {
             return;
         }
         Acceptor acceptor = to.acceptor();
-        List<WalSource> donors = proposer.acceptors.sources(any -> true).stream()
+        List<WalSource> donors = proposer.acceptors.sources(any -> true, any -> true).stream()
                 .filter(source -> !source.safekeeper().equals(acceptor.seat()))
                 .toList();
         SafekeeperId store = Objects.requireNonNullElse(acceptor.store(), acceptor.seat());

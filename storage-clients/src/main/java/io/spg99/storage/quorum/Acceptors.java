@@ -71,12 +71,7 @@ final class Acceptors {
         return List.copyOf(known(Acceptor::position).values());
     }
 
-    /** The WAL servers of the acceptors for which the condition holds. */
-    List<WalSource> sources(Predicate<Acceptor> condition) {
-        return sources(condition, acceptor -> true);
-    }
-
-    /** The same, but the preferred ones come first. */
+    /** The WAL servers of the acceptors for which the condition holds. The preferred ones come first. */
     List<WalSource> sources(Predicate<Acceptor> condition, Predicate<Acceptor> preferred) {
         return bySeat.values().stream()
                 .filter(acceptor -> acceptor.source() != null && condition.test(acceptor))

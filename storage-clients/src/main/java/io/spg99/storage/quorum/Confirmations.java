@@ -82,7 +82,7 @@ record Confirmations(
         List<WalSource> sources = wal.sources().stream()
                 .sorted(Comparator.comparing(source -> !answered.contains(source.safekeeper())))
                 .toList();
-        return new QuorumEvent.Advanced(wal.generation(), wal.history(), wal.end(), sources, wal.over());
+        return new QuorumEvent.Advanced(wal.generation(), wal.history(), wal.end(), sources, wal.over(), false);
     }
 
     private Optional<Lsn> coveringAllCommits(List<SafekeeperReply.Position> positions, int generation) {

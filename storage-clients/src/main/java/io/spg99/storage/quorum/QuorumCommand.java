@@ -1,6 +1,5 @@
 package io.spg99.storage.quorum;
 
-import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
@@ -20,13 +19,7 @@ public sealed interface QuorumCommand {
      * @param first no lower number was ever used on this timeline
      */
     record Prepare(int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner, boolean first)
-            implements QuorumCommand {
-
-        /** For a timeline whose numbers begin with its creation's. */
-        public Prepare(int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner) {
-            this(generation, replyTo, owner, generation == TimelineBase.CREATION + 1);
-        }
-    }
+            implements QuorumCommand {}
 
     /**
      * Brings the timeline to all three Safekeepers while nobody writes to it. Takes {@code generation} as {@link Prepare} does, and no

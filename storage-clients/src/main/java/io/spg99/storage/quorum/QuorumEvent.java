@@ -60,10 +60,5 @@ public sealed interface QuorumEvent {
      * @param diskLow a Safekeeper's disk has little room
      */
     record Advanced(int generation, WalHistory history, Lsn end, List<WalSource> sources, boolean over, boolean diskLow)
-            implements QuorumEvent {
-
-        public Advanced(int generation, WalHistory history, Lsn end, List<WalSource> sources, boolean over) {
-            this(generation, history, end, sources, over, false);
-        }
-    }
+            implements QuorumEvent {}
 }

@@ -38,11 +38,6 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
     private final Confirmations confirmations;
     private final Consumer<Map<SafekeeperId, Long>> lags;
 
-    public static Behavior<QuorumCommand> create(
-            TimelineBase base, SafekeeperDirectory safekeepers, WalQuorumSettings settings) {
-        return create(base, safekeepers, settings, lags -> {});
-    }
-
     /** @param lags gets the bytes that each Safekeeper lacks while a writer is followed, and otherwise an empty map */
     public static Behavior<QuorumCommand> create(
             TimelineBase base,

@@ -15,10 +15,6 @@ final class ProbedSocket extends Socket {
     private final @Nullable SocketAddress server;
     private volatile int timeoutMillis;
 
-    ProbedSocket() {
-        this(null);
-    }
-
     /** @param server replaces the address that {@link #connect} gets, unless it is null */
     ProbedSocket(@Nullable SocketAddress server) {
         this.server = server;

@@ -27,31 +27,6 @@ public record ReplicationTarget(
         Optional<Path> socket,
         SafekeeperGroup group) {
 
-    /** One that names no group, which means the first. */
-    public ReplicationTarget(
-            String host,
-            int port,
-            String user,
-            String applicationName,
-            TlsIdentity identity,
-            Duration connectTimeout,
-            Duration silence,
-            Optional<Path> socket) {
-        this(host, port, user, applicationName, identity, connectTimeout, silence, socket, SafekeeperGroup.FIRST);
-    }
-
-    /** One that is reached by TCP only. */
-    public ReplicationTarget(
-            String host,
-            int port,
-            String user,
-            String applicationName,
-            TlsIdentity identity,
-            Duration connectTimeout,
-            Duration silence) {
-        this(host, port, user, applicationName, identity, connectTimeout, silence, Optional.empty());
-    }
-
     /** Returns the startup options with which the Safekeepers of a group log in. The first group has none. */
     public static String optionsOf(SafekeeperGroup group) {
         return group.isFirst() ? "" : "-c spg99_safekeeper.group=" + group;

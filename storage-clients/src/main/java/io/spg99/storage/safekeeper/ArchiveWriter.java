@@ -71,15 +71,6 @@ public final class ArchiveWriter {
             TimelineBase base,
             BooleanSupplier compress,
             Semaphore segmentUploads,
-            Listener listener) {
-        this(archive, base, compress, segmentUploads, listener, LineageChunking.DEFAULT);
-    }
-
-    public ArchiveWriter(
-            WalArchive archive,
-            TimelineBase base,
-            BooleanSupplier compress,
-            Semaphore segmentUploads,
             Listener listener,
             LineageChunking chunking) {
         this.chunking = chunking;

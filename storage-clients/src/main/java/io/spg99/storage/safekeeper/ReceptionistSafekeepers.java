@@ -22,27 +22,13 @@ public final class ReceptionistSafekeepers implements SafekeeperDirectory {
 
     private final SafekeeperGroup group;
 
-    /** The directory of the first group. */
-    public ReceptionistSafekeepers() {
-        this(SafekeeperGroup.FIRST);
-    }
-
     public ReceptionistSafekeepers(SafekeeperGroup group) {
         this.group = group;
     }
 
-    /** The key under which the first group's Safekeeper of that ID registers. */
-    public static ServiceKey<SafekeeperCommand> key(SafekeeperId id) {
-        return key(SafekeeperGroup.FIRST, id);
-    }
-
+    /** The key under which a group's Safekeeper of that ID registers. */
     public static ServiceKey<SafekeeperCommand> key(SafekeeperGroup group, SafekeeperId id) {
         return ServiceKey.create(SafekeeperCommand.class, "spg99-safekeeper-" + group.qualify(id.value()));
-    }
-
-    /** Keeps this directory up to date. */
-    public Behavior<Receptionist.Listing> follow() {
-        return follow(reachable -> {});
     }
 
     /**

@@ -108,12 +108,8 @@ public sealed interface SafekeeperCommand extends StorageMessage {
      *
      * @param replicas whether read replicas wait for the next position, so that it should be reported sooner
      */
-    record QuorumPosition(TimelineId timeline, int generation, Lsn lsn, boolean replicas) implements SafekeeperCommand {
-
-        public QuorumPosition(TimelineId timeline, int generation, Lsn lsn) {
-            this(timeline, generation, lsn, false);
-        }
-    }
+    record QuorumPosition(TimelineId timeline, int generation, Lsn lsn, boolean replicas)
+            implements SafekeeperCommand {}
 
     /** WAL before {@code horizon} is archived, and below a published snapshot: it may be removed (W6). */
     record Trim(TimelineId timeline, int generation, Lsn horizon) implements SafekeeperCommand {}

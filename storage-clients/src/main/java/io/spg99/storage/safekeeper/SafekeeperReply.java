@@ -124,47 +124,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
             boolean diskAmple,
             boolean stalled,
             @Nullable Lsn arriving)
-            implements SafekeeperReply {
-
-        /** A report of a Safekeeper that is not stalled. */
-        public Position(
-                SafekeeperId safekeeper,
-                TimelineId timeline,
-                int promised,
-                int generation,
-                Lsn flushed,
-                boolean following,
-                boolean full,
-                @Nullable WalSource source,
-                boolean diskAmple) {
-            this(safekeeper, timeline, promised, generation, flushed, following, full, source, diskAmple, false, null);
-        }
-
-        /** A report of a Safekeeper whose disk has room. */
-        public Position(
-                SafekeeperId safekeeper,
-                TimelineId timeline,
-                int promised,
-                int generation,
-                Lsn flushed,
-                boolean following,
-                boolean full,
-                @Nullable WalSource source) {
-            this(safekeeper, timeline, promised, generation, flushed, following, full, source, true);
-        }
-
-        /** A report without an address, as earlier releases send it. */
-        public Position(
-                SafekeeperId safekeeper,
-                TimelineId timeline,
-                int promised,
-                int generation,
-                Lsn flushed,
-                boolean following,
-                boolean full) {
-            this(safekeeper, timeline, promised, generation, flushed, following, full, null);
-        }
-    }
+            implements SafekeeperReply {}
 
     /**
      * The writer of {@code generation} no longer has the WAL that follows {@code flushed}, nor has any donor; sent while

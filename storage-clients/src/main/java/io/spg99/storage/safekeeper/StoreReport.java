@@ -33,13 +33,7 @@ public record StoreReport(
      *
      * @param full so little is free that the Safekeeper refuses WAL
      */
-    public record Room(long freeBytes, int timelines, boolean full) {
-
-        /** Describes a disk that is not full. This constructor stays because it was released. */
-        public Room(long freeBytes, int timelines) {
-            this(freeBytes, timelines, false);
-        }
-    }
+    public record Room(long freeBytes, int timelines, boolean full) {}
 
     public static final ServiceKey<StoreReport> LISTENERS =
             ServiceKey.create(StoreReport.class, "spg99-safekeeper-reports");
@@ -49,11 +43,6 @@ public record StoreReport(
 
     public StoreReport {
         waits = MessageBounds.text(waits);
-    }
-
-    /** A report of the first group that says nothing of the disk. */
-    public StoreReport(String store, SafekeeperId name, String waits, int known, int lacking, boolean whole) {
-        this(store, name, waits, known, lacking, whole, SafekeeperGroup.FIRST, Optional.empty());
     }
 
     public static ServiceKey<StoreReport> listeners(SafekeeperGroup group) {

@@ -201,7 +201,7 @@ public final class WalArchive {
     public void store(TimelineBase base, WalHistory history, Lsn end, boolean compress, WalSupplier wal)
             throws IOException {
         Semaphore uploads = new Semaphore(objects.parallelism());
-        new ArchiveWriter(this, base, () -> compress, uploads, ArchiveWriter.Listener.NONE)
+        new ArchiveWriter(this, base, () -> compress, uploads, ArchiveWriter.Listener.NONE, LineageChunking.DEFAULT)
                 .store(history, base.start(), end, wal);
     }
 

@@ -8,6 +8,7 @@ import io.spg99.storage.replication.ReplicationTarget;
 import io.spg99.storage.thread.Threads;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
@@ -137,7 +138,8 @@ public final class WalFetch {
                 identity,
                 CONNECT_TIMEOUT,
                 SILENCE,
-                source.socket());
+                source.socket(),
+                SafekeeperGroup.FIRST);
     }
 
     /**

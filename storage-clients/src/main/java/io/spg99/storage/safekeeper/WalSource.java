@@ -22,11 +22,6 @@ public record WalSource(
         String unixSocket)
         implements StorageMessage {
 
-    /** One without a Unix socket. */
-    public WalSource(SafekeeperId safekeeper, String host, int port) {
-        this(safekeeper, host, port, null);
-    }
-
     /** The Unix socket, whether or not it can be reached from here. */
     public Optional<Path> socket() {
         return Optional.ofNullable(unixSocket).map(Path::of);

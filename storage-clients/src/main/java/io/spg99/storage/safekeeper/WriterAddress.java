@@ -30,16 +30,6 @@ public record WriterAddress(
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean system)
         implements StorageMessage {
 
-    /** The address of a tenant's writer. */
-    public WriterAddress(String host, int port, @Nullable String socketDirectory) {
-        this(host, port, socketDirectory, false);
-    }
-
-    /** One without a Unix socket. */
-    public WriterAddress(String host, int port) {
-        this(host, port, null);
-    }
-
     /** The Unix socket, whether or not it can be reached from here. */
     public Optional<Path> socket() {
         return Optional.ofNullable(socketDirectory).map(directory -> Path.of(directory, ".s.PGSQL." + port));

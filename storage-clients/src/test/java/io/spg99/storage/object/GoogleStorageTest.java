@@ -1,5 +1,7 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
+import static io.spg99.storage.object.ObjectFixtures.s3Settings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -155,12 +157,12 @@ class GoogleStorageTest {
     }
 
     private static S3Settings settings(String endpoint, String secret) {
-        return new S3Settings(
+        return s3Settings(
                 Optional.of(URI.create(endpoint)),
                 "auto",
                 "spg99",
                 "a/platform",
-                Optional.of(new S3Settings.Credentials("key", secret)));
+                Optional.of(credentials("key", secret)));
     }
 
     private S3ObjectStore store(boolean google, String secret) {

@@ -1,5 +1,8 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
+import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
+import static io.spg99.storage.object.ObjectFixtures.s3Settings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -47,14 +50,14 @@ class S3ConflictTest {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", this::answer);
         server.start();
-        store = new S3ObjectStore(
-                new S3Settings(
+        store = s3ObjectStore(
+                s3Settings(
                         Optional.of(URI.create(
                                 "http://127.0.0.1:" + server.getAddress().getPort())),
                         "us-east-1",
                         "spg99",
                         "",
-                        Optional.of(new S3Settings.Credentials("key", "secret"))),
+                        Optional.of(credentials("key", "secret"))),
                 ScriptedBucket.patient());
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -31,7 +32,7 @@ class S3CredentialsTest {
                 "aws.disableEc2Metadata", "true");
         properties.forEach(System::setProperty);
         try (ScriptedBucket bucket = new ScriptedBucket();
-                S3ObjectStore store = new S3ObjectStore(bucket.settings(Optional.empty()), ScriptedBucket.patient())) {
+                S3ObjectStore store = s3ObjectStore(bucket.settings(Optional.empty()), ScriptedBucket.patient())) {
             assertEquals("first", keyOfARequest(bucket, store));
 
             // Some file systems keep only whole seconds.

@@ -1,5 +1,8 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
+import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
+import static io.spg99.storage.object.ObjectFixtures.s3Settings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import io.spg99.testing.rules.Slow;
 import java.io.File;
 import java.io.IOException;
@@ -47,7 +51,7 @@ class S3ObjectStoreTest extends S3Contract {
 
     @BeforeAll
     static void start() throws Exception {
-        port = FreePort.on(InetAddress.getLoopbackAddress());
+        port = FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
         String jar = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .filter(path -> path.contains("s3mock"))
                 .findFirst()
@@ -59,12 +63,12 @@ class S3ObjectStoreTest extends S3Contract {
                         jar,
                         "--com.adobe.testing.s3mock.httpPort=" + port,
                         "--com.adobe.testing.s3mock.store.root=" + directory.resolve("buckets"),
-                        "--server.port=" + FreePort.on(InetAddress.getLoopbackAddress()))
+                        "--server.port=" + FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("server.log").toFile())
                 .start();
-        store = new S3ObjectStore(settings(port));
+        store = new S3ObjectStore(settings(port), RequestObserver.NONE);
         Awaitility.await("the server answers")
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
@@ -74,7 +78,7 @@ class S3ObjectStoreTest extends S3Contract {
                 });
         store.client().createBucket(request -> request.bucket("spg99"));
         proxy = new FaultyProxy(port);
-        faulty = new S3ObjectStore(settings(proxy.port()), ScriptedBucket.patient());
+        faulty = s3ObjectStore(settings(proxy.port()), ScriptedBucket.patient());
     }
 
     private static S3Settings settings(int port) {
@@ -82,12 +86,12 @@ class S3ObjectStoreTest extends S3Contract {
     }
 
     private static S3Settings settings(int port, String bucket) {
-        return new S3Settings(
+        return s3Settings(
                 Optional.of(URI.create("http://127.0.0.1:" + port)),
                 "us-east-1",
                 bucket,
                 "a/platform",
-                Optional.of(new S3Settings.Credentials("key", "secret")));
+                Optional.of(credentials("key", "secret")));
     }
 
     @AfterAll
@@ -109,7 +113,7 @@ class S3ObjectStoreTest extends S3Contract {
 
     @Test
     void givenNoBucket_whenAnyCallIsMade_thenItsErrorIsNotThatOfAMissingObject() {
-        try (S3ObjectStore missing = new S3ObjectStore(settings(port, "absent"))) {
+        try (S3ObjectStore missing = new S3ObjectStore(settings(port, "absent"), RequestObserver.NONE)) {
             List<Executable> calls = List.of(
                     () -> missing.exists("a"),
                     () -> missing.open("a"),
@@ -129,7 +133,8 @@ class S3ObjectStoreTest extends S3Contract {
 
     @Test
     void givenNobodyListens_whenAsked_thenItFailsSoonAndNamesTheObject() throws IOException {
-        try (S3ObjectStore nowhere = new S3ObjectStore(settings(FreePort.on(InetAddress.getLoopbackAddress())))) {
+        try (S3ObjectStore nowhere = new S3ObjectStore(
+                settings(FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT)), RequestObserver.NONE)) {
             IOException e = assertThrows(IOException.class, () -> nowhere.exists("a/b"));
             assertTrue(String.valueOf(e.getMessage()).contains("a/platform/a/b"), e.getMessage());
         }
@@ -159,7 +164,7 @@ class S3ObjectStoreTest extends S3Contract {
     void givenAnAnswerThatDoesNotCome_whenItsTimeIsOver_thenItIsAskedAgain() throws Exception {
         store.putIfAbsent("stalled/a", new byte[] {1, 2});
         // Limits that a test can wait for.
-        try (S3ObjectStore hurried = new S3ObjectStore(
+        try (S3ObjectStore hurried = s3ObjectStore(
                 settings(proxy.port()), new BucketLimits(Duration.ofMillis(700), Duration.ofSeconds(2), 5, HANG))) {
             proxy.answer(FaultyProxy.STALL);
             assertArrayEquals(new byte[] {2}, hurried.read("stalled/a", 1, 1));

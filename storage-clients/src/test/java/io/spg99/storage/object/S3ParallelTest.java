@@ -1,5 +1,7 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
+import static io.spg99.storage.object.ObjectFixtures.s3Settings;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -62,13 +64,13 @@ class S3ParallelTest {
         server.setExecutor(threads);
         server.start();
         store = new S3ObjectStore(
-                new S3Settings(
+                s3Settings(
                         Optional.of(URI.create(
                                 "http://127.0.0.1:" + server.getAddress().getPort())),
                         "us-east-1",
                         "spg99",
                         "ours",
-                        Optional.of(new S3Settings.Credentials("key", "secret"))),
+                        Optional.of(credentials("key", "secret"))),
                 false,
                 (operation, outcome, bytes, latency) -> observed.add(operation + " " + outcome + " " + bytes),
                 ScriptedBucket.patient());

@@ -1,5 +1,8 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
+import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
+import static io.spg99.storage.object.ObjectFixtures.s3Settings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -96,8 +99,8 @@ class S3RequestTest {
     }
 
     private S3ObjectStore store(Duration attemptLimit) {
-        return new S3ObjectStore(
-                new S3Settings(
+        return s3ObjectStore(
+                s3Settings(
                         Optional.of(URI.create(
                                 "http://127.0.0.1:" + server.getAddress().getPort())),
                         "us-east-1",
@@ -139,13 +142,13 @@ class S3RequestTest {
                 "us-east-1",
                 "spg99",
                 "",
-                Optional.of(new S3Settings.Credentials("key", "secret")),
+                Optional.of(credentials("key", "secret")),
                 Optional.empty(),
                 Optional.of(S3Settings.Encryption.kms(Optional.of("alias/k"))));
         Path small = Files.write(directory.resolve("small"), new byte[1]);
         Path large = Files.write(directory.resolve("large"), new byte[S3ObjectStore.PART + 1]);
 
-        try (S3ObjectStore store = new S3ObjectStore(settings, ScriptedBucket.patient())) {
+        try (S3ObjectStore store = s3ObjectStore(settings, ScriptedBucket.patient())) {
             store.putIfAbsent("bytes", new byte[1]);
             store.putIfAbsent("file", small);
             store.replace("replaced", small);

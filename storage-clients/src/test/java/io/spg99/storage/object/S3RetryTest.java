@@ -1,5 +1,6 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -81,8 +82,8 @@ class S3RetryTest {
     void givenAServerThatThrottlesUploads_whenItIsProbed_thenItsErrorIsReported() {
         bucket.follow(request -> Fault.SLOW_DOWN);
 
-        try (BucketProbe probe =
-                new BucketProbe(bucket.settings(Optional.of(new S3Settings.Credentials("key", "secret"))), HANG)) {
+        try (BucketProbe probe = new BucketProbe(
+                bucket.settings(Optional.of(credentials("key", "secret"))), RequestObserver.NONE, HANG)) {
             assertEquals(
                     "the server answers a request to write objects with status 503 SlowDown",
                     probe.writeAndDelete().orElseThrow().cause());

@@ -1,5 +1,8 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
+import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
+import static io.spg99.storage.object.ObjectFixtures.s3Settings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -93,11 +96,11 @@ final class ScriptedBucket implements AutoCloseable {
 
     S3Settings settings(Optional<S3Settings.Credentials> credentials) {
         URI endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-        return new S3Settings(Optional.of(endpoint), "us-east-1", "spg99", "", credentials);
+        return s3Settings(Optional.of(endpoint), "us-east-1", "spg99", "", credentials);
     }
 
     S3ObjectStore open(BucketLimits limits) {
-        return new S3ObjectStore(settings(Optional.of(new S3Settings.Credentials("key", "secret"))), limits);
+        return s3ObjectStore(settings(Optional.of(credentials("key", "secret"))), limits);
     }
 
     /** Also forgets the requests so far. */

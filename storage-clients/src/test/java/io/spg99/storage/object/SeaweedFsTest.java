@@ -1,11 +1,13 @@
 package io.spg99.storage.object;
 
+import static io.spg99.storage.object.ObjectFixtures.credentials;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.TestCa;
@@ -45,7 +47,7 @@ class SeaweedFsTest extends S3Contract {
         identity = new TestCa(directory.resolve("tls")).issueForLocalhost(TestCa.KeyType.EC);
         server = SeaweedFs.start(
                 directory,
-                () -> FreePort.on(InetAddress.getLoopbackAddress()),
+                () -> FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT),
                 Optional.of(new SeaweedFs.Tls(identity.certificate(), identity.key())));
         store = open(SeaweedFs.BUCKET);
     }
@@ -55,13 +57,16 @@ class SeaweedFsTest extends S3Contract {
     }
 
     private static S3ObjectStore open(String bucket, Optional<Path> caFile) {
-        return new S3ObjectStore(new S3Settings(
-                Optional.of(server.endpoint()),
-                "us-east-1",
-                bucket,
-                "a/platform",
-                Optional.of(new S3Settings.Credentials(SeaweedFs.ACCESS_KEY, server.secretKey())),
-                caFile));
+        return new S3ObjectStore(
+                new S3Settings(
+                        Optional.of(server.endpoint()),
+                        "us-east-1",
+                        bucket,
+                        "a/platform",
+                        Optional.of(credentials(SeaweedFs.ACCESS_KEY, server.secretKey())),
+                        caFile,
+                        Optional.empty()),
+                RequestObserver.NONE);
     }
 
     @AfterAll

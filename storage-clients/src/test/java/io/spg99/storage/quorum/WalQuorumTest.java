@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.safekeeper.SafekeeperCommand;
+import io.spg99.storage.safekeeper.SafekeeperFixtures;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.SafekeeperReply.Promised;
@@ -41,7 +42,7 @@ class WalQuorumTest {
     private static final TimelineId TIMELINE = new TimelineId("00112233445566778899aabbccddeeff");
     private static final Lsn START = new Lsn(0x100000);
     private static final TimelineBase BASE = new TimelineBase(TIMELINE, 1, 1 << 20, START, new byte[100]);
-    private static final WriterAddress WRITER = new WriterAddress("localhost", 1);
+    private static final WriterAddress WRITER = new WriterAddress("localhost", 1, null, false);
 
     /** No test reaches this deadline. A test of the deadline starts a quorum of its own. */
     private static final WalQuorumSettings QUICK = withDeadline(Duration.ofDays(1));
@@ -96,7 +97,7 @@ class WalQuorumTest {
     }
 
     private ActorRef<QuorumCommand> givingUpAfter(Duration deadline) {
-        return kit.spawn(WalQuorum.create(BASE, () -> reachable, withDeadline(deadline)));
+        return kit.spawn(WalQuorum.create(BASE, () -> reachable, withDeadline(deadline), lags -> {}));
     }
 
     private static Lsn at(long offset) {
@@ -108,7 +109,7 @@ class WalQuorumTest {
     }
 
     private static WalSource source(SafekeeperId id) {
-        return new WalSource(id, id.value(), 1);
+        return new WalSource(id, id.value(), 1, null);
     }
 
     private static Promised promised(SafekeeperId id, int generation, WalHistory history, long flushed) {
@@ -152,7 +153,7 @@ class WalQuorumTest {
     }
 
     private QuorumReply.Prepared prepared(int generation) {
-        quorum.tell(new QuorumCommand.Prepare(generation, asker.getRef(), listener));
+        quorum.tell(prepare(generation, asker.getRef(), listener));
         promise(SK1, generation, history(), 100);
         promise(SK2, generation, history(), 100);
         establish(SK1);
@@ -161,7 +162,7 @@ class WalQuorumTest {
     }
 
     private void position(SafekeeperId id, ActorRef<SafekeeperReply> to, int generation, long flushed) {
-        to.tell(new SafekeeperReply.Position(id, TIMELINE, generation, generation, at(flushed), true, false));
+        to.tell(SafekeeperFixtures.position(id, TIMELINE, generation, generation, at(flushed), true, false));
     }
 
     // QuorumDecision
@@ -212,7 +213,7 @@ class WalQuorumTest {
 
     @Test
     void givenOneAnswer_whenTheDeadlinePasses_thenUnavailable() {
-        givingUpAfter(Duration.ofMillis(800)).tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        givingUpAfter(Duration.ofMillis(800)).tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
 
         asker.expectMessageClass(QuorumReply.Unavailable.class);
@@ -220,7 +221,7 @@ class WalQuorumTest {
 
     @Test
     void givenAHigherPromise_whenPreparing_thenSuperseded() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         SafekeeperCommand.Promise promise = expect(SK1, SafekeeperCommand.Promise.class);
         promise.replyTo().tell(new SafekeeperReply.Refused(SK1, TIMELINE, 2, 7, false));
 
@@ -229,7 +230,7 @@ class WalQuorumTest {
 
     @Test
     void givenANumberPromisedToAnotherOwner_whenPreparing_thenSupersededAtOnce() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         taken(SK2, 2);
 
@@ -238,7 +239,7 @@ class WalQuorumTest {
 
     @Test
     void givenTwoPromises_whenTheThirdWasGivenToAnotherOwner_thenItIsTakenOverOnceThisOneIsPrepared() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 180);
         taken(SK3, 2);
@@ -262,12 +263,12 @@ class WalQuorumTest {
 
     @Test
     void givenTwoLivesOfAQuorum_whenTheyAskForPromises_thenTheyAreTwoOwners() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         SafekeeperCommand.Promise first = expect(SK1, SafekeeperCommand.Promise.class);
-        ActorRef<QuorumCommand> next = kit.spawn(WalQuorum.create(BASE, () -> reachable, QUICK));
+        ActorRef<QuorumCommand> next = kit.spawn(WalQuorum.create(BASE, () -> reachable, QUICK, lags -> {}));
         kit.stop(quorum);
 
-        next.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        next.tell(prepare(2, asker.getRef(), listener));
 
         SafekeeperCommand.Promise second = expect(SK1, SafekeeperCommand.Promise.class);
         while (second.replyTo().equals(first.replyTo())) {
@@ -279,7 +280,7 @@ class WalQuorumTest {
 
     @Test
     void givenAnUnknownTimeline_whenPreparing_thenItIsNoVote() {
-        givingUpAfter(Duration.ofMillis(800)).tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        givingUpAfter(Duration.ofMillis(800)).tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         expect(SK2, SafekeeperCommand.Promise.class).replyTo().tell(new SafekeeperReply.UnknownTimeline(SK2, TIMELINE));
 
@@ -288,7 +289,7 @@ class WalQuorumTest {
 
     @Test
     void givenAThirdThatIsAhead_whenItsPromiseComesAfterTheChoice_thenWhatItHasMoreIsLeftOut() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 100);
         assertEquals(at(100), establish(SK1).end());
@@ -303,7 +304,7 @@ class WalQuorumTest {
 
     @Test
     void givenTwoThatAreEqual_whenTheChoiceIsMade_thenTheOwnerHearsOfItFirst() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 100);
 
@@ -315,7 +316,7 @@ class WalQuorumTest {
 
     @Test
     void givenOneThatHasToFetch_whenTheChoiceIsMade_thenTheOwnerWaits() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 180);
 
@@ -327,7 +328,7 @@ class WalQuorumTest {
 
     @Test
     void givenAVoteLostWithItsDisk_whenEstablishing_thenAnotherNumberIsNeeded() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 100);
         establish(SK1);
@@ -342,13 +343,13 @@ class WalQuorumTest {
     void givenAChoice_whenItWasInVainAndIsAskedForAgain_thenAnotherNumberIsNeeded() {
         // The choice must be made before the deadline, also on a busy machine.
         ActorRef<QuorumCommand> hurried = givingUpAfter(Duration.ofSeconds(5));
-        hurried.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        hurried.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 100);
         expect(SK1, SafekeeperCommand.Establish.class);
         asker.expectMessageClass(QuorumReply.Unavailable.class);
 
-        hurried.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        hurried.tell(prepare(2, asker.getRef(), listener));
 
         asker.expectMessage(new QuorumReply.Superseded(2, 2));
     }
@@ -356,7 +357,7 @@ class WalQuorumTest {
     @Test
     void givenALogThatWasNeverEstablished_whenThereHasBeenAGeneration_thenTheTwoOthersAreHeard() {
         WalHistory written = history().append(2, at(100));
-        quorum.tell(new QuorumCommand.Prepare(4, asker.getRef(), listener));
+        quorum.tell(prepare(4, asker.getRef(), listener));
         promise(SK1, 4, history(), 100);
         promise(SK2, 4, written, 180);
         asker.expectNoMessage(Duration.ofMillis(50));
@@ -397,7 +398,7 @@ class WalQuorumTest {
     @Test
     void givenAReplacedStore_whenAnotherSaysSo_thenItsPromiseIsNone() {
         SafekeeperId successor = SK1.store(2, "9f31c07a");
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         Promised knows = new Promised(
                 SK2, TIMELINE, 2, 1, history(), at(100), BASE.start(), source(SK2), List.of(successor, SK2, SK3));
@@ -519,7 +520,7 @@ class WalQuorumTest {
                     if (command instanceof SafekeeperCommand.GetPosition get
                             && id.seat().equals(seat)) {
                         get.replyTo()
-                                .tell(new SafekeeperReply.Position(
+                                .tell(SafekeeperFixtures.position(
                                         id, TIMELINE, promised, writtenBy, at(end), true, false));
                     }
                 });
@@ -749,7 +750,7 @@ class WalQuorumTest {
     void givenAFollowedWriter_whenItsWalMovesAndItIsReleased_thenTheOwnerHearsHowFarTwoHaveIt() {
         ActorRef<SafekeeperReply> replies = followed(2);
         QuorumEvent.Advanced begun = advances.receiveMessage();
-        assertEquals(new QuorumEvent.Advanced(2, history(), at(100), begun.sources(), true), begun);
+        assertEquals(new QuorumEvent.Advanced(2, history(), at(100), begun.sources(), true, false), begun);
         QuorumEvent.Advanced running = advances.receiveMessage();
         assertEquals(at(140), running.end());
         assertEquals(history().append(2, at(100)), running.history());
@@ -761,11 +762,11 @@ class WalQuorumTest {
             expect(id, SafekeeperCommand.Detach.class);
             expect(id, SafekeeperCommand.GetPosition.class);
         }
-        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(200), false, false));
+        replies.tell(SafekeeperFixtures.position(SK1, TIMELINE, 2, 2, at(200), false, false));
         QuorumEvent.Advanced first = advances.receiveMessage();
         assertEquals(at(140), first.end());
         assertTrue(first.over());
-        replies.tell(new SafekeeperReply.Position(SK2, TIMELINE, 2, 2, at(200), false, false));
+        replies.tell(SafekeeperFixtures.position(SK2, TIMELINE, 2, 2, at(200), false, false));
         assertEquals(at(200), advances.receiveMessage().end());
         // What the writer left may be served now.
         SafekeeperCommand.QuorumPosition served = expect(SK1, SafekeeperCommand.QuorumPosition.class);
@@ -780,7 +781,7 @@ class WalQuorumTest {
         advances.receiveMessage();
         assertFalse(advances.receiveMessage().diskLow());
 
-        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(200), true, false, null, false));
+        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(200), true, false, null, false, false, null));
         position(SK2, replies, 2, 200);
 
         assertTrue(advances.receiveMessage().diskLow());
@@ -812,8 +813,8 @@ class WalQuorumTest {
     @Test
     void givenASafekeeperThatRestartedAtAnotherAddress_whenAPeerNeedsWal_thenItGetsTheNewAddress() {
         ActorRef<SafekeeperReply> replies = followed(2);
-        WalSource moved = new WalSource(SK1, "elsewhere", 2);
-        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(150), true, false, moved));
+        WalSource moved = new WalSource(SK1, "elsewhere", 2, null);
+        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(150), true, false, moved, true, false, null));
         // A report of an earlier release has no address, and changes none.
         position(SK1, replies, 2, 160);
 
@@ -826,7 +827,7 @@ class WalQuorumTest {
     }
 
     private static void full(SafekeeperId id, ActorRef<SafekeeperReply> to, long flushed) {
-        to.tell(new SafekeeperReply.Position(id, TIMELINE, 2, 2, at(flushed), true, true));
+        to.tell(SafekeeperFixtures.position(id, TIMELINE, 2, 2, at(flushed), true, true));
     }
 
     @Test
@@ -846,7 +847,7 @@ class WalQuorumTest {
 
     @Test
     void givenPromisesThatExceedAMessage_thenOneIsOutvoted_andTwoFailTheRequestAtOnce() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        quorum.tell(prepare(2, asker.getRef(), listener));
         ActorRef<SafekeeperReply> replies =
                 expect(SK3, SafekeeperCommand.Promise.class).replyTo();
         replies.tell(new SafekeeperReply.Failed(SK3, TIMELINE, "too large", true));
@@ -856,7 +857,7 @@ class WalQuorumTest {
         establish(SK2);
         asker.expectMessageClass(QuorumReply.Prepared.class);
 
-        quorum.tell(new QuorumCommand.Prepare(3, asker.getRef(), listener));
+        quorum.tell(prepare(3, asker.getRef(), listener));
         replies.tell(new SafekeeperReply.Failed(SK1, TIMELINE, "too large", true));
         replies.tell(new SafekeeperReply.Failed(SK2, TIMELINE, "too large", true));
 
@@ -918,5 +919,10 @@ class WalQuorumTest {
         assertEquals(
                 Map.of(SK1, at(190), SK2, at(190)),
                 awaitSurvey(Map.of(SK3, "does not answer")).received());
+    }
+
+    private static QuorumCommand.Prepare prepare(
+            int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner) {
+        return new QuorumCommand.Prepare(generation, replyTo, owner, generation == TimelineBase.CREATION + 1);
     }
 }

@@ -30,7 +30,7 @@ class ProbedSocketTest {
     void givenTcp_whenPgJdbcLooksForMore_thenNothingIsWaitedForAndNothingIsMissed() throws Exception {
         try (ServerSocketChannel server =
                         ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-                Socket socket = new ProbedSocket()) {
+                Socket socket = new ProbedSocket(null)) {
             probe(server, socket, server.getLocalAddress());
         }
     }

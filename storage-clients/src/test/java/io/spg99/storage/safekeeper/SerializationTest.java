@@ -1,5 +1,6 @@
 package io.spg99.storage.safekeeper;
 
+import static io.spg99.storage.safekeeper.SafekeeperFixtures.position;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -24,7 +25,7 @@ class SerializationTest {
     private static final TimelineId TIMELINE = new TimelineId("00112233445566778899aabbccddeeff");
     private static final SafekeeperId SK = SafekeeperId.ALL.getFirst();
     private static final SafekeeperId STORE = SK.store(2, "9f31c07a");
-    private static final WalSource SOURCE = new WalSource(SK, "10.0.0.1", 6500);
+    private static final WalSource SOURCE = new WalSource(SK, "10.0.0.1", 6500, null);
     private static final WalHistory HISTORY =
             WalHistory.of(1, new Lsn(0x3000000)).append(4, Lsn.parse("FFFFFFFF/FFFFFFF8"));
     private static final Lsn END = Lsn.parse("FFFFFFFF/FFFFFFF8");
@@ -68,8 +69,14 @@ class SerializationTest {
         check(new SafekeeperCommand.Promise(TIMELINE, 3, -7, true, asker));
         check(new SafekeeperCommand.Establish(TIMELINE, 3, -7, HISTORY, END, END, List.of(SOURCE), false, asker));
         check(new SafekeeperCommand.Attach(
-                TIMELINE, 3, new WriterAddress("h", 1), List.of(SOURCE, SOURCE), STORE, List.of(SK), asker));
-        check(new SafekeeperCommand.QuorumPosition(TIMELINE, 3, END));
+                TIMELINE,
+                3,
+                new WriterAddress("h", 1, null, false),
+                List.of(SOURCE, SOURCE),
+                STORE,
+                List.of(SK),
+                asker));
+        check(new SafekeeperCommand.QuorumPosition(TIMELINE, 3, END, false));
         check(new SafekeeperCommand.Trim(TIMELINE, 3, END));
         check(new SafekeeperCommand.Detach(TIMELINE, 3, asker));
         check(new SafekeeperCommand.GetPosition(TIMELINE, asker));
@@ -94,8 +101,8 @@ class SerializationTest {
         check(new SafekeeperReply.Refused(SK, TIMELINE, 3, 3, true));
         check(new SafekeeperReply.UnknownTimeline(SK, TIMELINE));
         check(new SafekeeperReply.Established(SK, TIMELINE, 3, END));
-        check(new SafekeeperReply.Position(SK, TIMELINE, 3, 3, END, true, true));
-        check(new SafekeeperReply.Position(SK, TIMELINE, 3, 3, END, true, true, SOURCE));
+        check(position(SK, TIMELINE, 3, 3, END, true, true));
+        check(new SafekeeperReply.Position(SK, TIMELINE, 3, 3, END, true, true, SOURCE, true, false, null));
         check(new SafekeeperReply.Stranded(SK, TIMELINE, 3, END));
         check(new SafekeeperReply.Detached(SK, TIMELINE, 3));
         check(new SafekeeperReply.Restored(SK, TIMELINE, SOURCE));

@@ -82,7 +82,13 @@ class WalArchivePropertyTest {
         }
 
         private ArchiveWriter newWriter() {
-            return new ArchiveWriter(archive, base, random::nextBoolean, new Semaphore(2), ArchiveWriter.Listener.NONE);
+            return new ArchiveWriter(
+                    archive,
+                    base,
+                    random::nextBoolean,
+                    new Semaphore(2),
+                    ArchiveWriter.Listener.NONE,
+                    LineageChunking.DEFAULT);
         }
 
         void run() throws IOException {

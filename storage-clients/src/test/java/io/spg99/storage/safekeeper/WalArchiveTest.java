@@ -58,18 +58,24 @@ class WalArchiveTest {
     }
 
     private ArchiveWriter writer(WalArchive target, TimelineBase base) {
-        return new ArchiveWriter(target, base, () -> true, new Semaphore(4), new ArchiveWriter.Listener() {
-            @Override
-            public void stored(long walBytes, long storedBytes) {
-                uploaded.addAndGet(walBytes);
-                growth.addAndGet(storedBytes);
-            }
+        return new ArchiveWriter(
+                target,
+                base,
+                () -> true,
+                new Semaphore(4),
+                new ArchiveWriter.Listener() {
+                    @Override
+                    public void stored(long walBytes, long storedBytes) {
+                        uploaded.addAndGet(walBytes);
+                        growth.addAndGet(storedBytes);
+                    }
 
-            @Override
-            public void deleted(long storedBytes) {
-                growth.addAndGet(-storedBytes);
-            }
-        });
+                    @Override
+                    public void deleted(long storedBytes) {
+                        growth.addAndGet(-storedBytes);
+                    }
+                },
+                LineageChunking.DEFAULT);
     }
 
     private void store(WalHistory history, Lsn end) throws IOException {

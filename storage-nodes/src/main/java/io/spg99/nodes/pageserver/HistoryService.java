@@ -196,7 +196,8 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
             try {
                 return WatchedWork.<HistoryAnswer>run(
                                 () -> isAbandoned(key), () -> new HistoryAnswer.Inspected(work.inspect(inspection)))
-                        .orElseGet(() -> new HistoryAnswer.Failed("nobody has waited for the verification"));
+                        .orElseGet(() ->
+                                new HistoryAnswer.Failed("nobody has waited for the verification", Optional.empty()));
             } finally {
                 lastAsked.remove(key);
             }

@@ -30,60 +30,6 @@ public record PageserverSettings(
         Confinement confinement,
         long maxWalForSnapshot) {
 
-    /** With snapshots whose cost does not count. */
-    public PageserverSettings(
-            int workers,
-            int sharedBuffersMb,
-            Duration redoDeadline,
-            long cacheLimit,
-            long walForSnapshot,
-            Duration mostAge,
-            Duration delay,
-            Duration bootLimit,
-            Duration retryAfter,
-            Duration retention,
-            Confinement confinement) {
-        this(
-                workers,
-                sharedBuffersMb,
-                redoDeadline,
-                cacheLimit,
-                walForSnapshot,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                retention,
-                confinement,
-                0);
-    }
-
-    /** With the default confinement. */
-    public PageserverSettings(
-            int workers,
-            int sharedBuffersMb,
-            Duration redoDeadline,
-            long cacheLimit,
-            long walForSnapshot,
-            Duration mostAge,
-            Duration delay,
-            Duration bootLimit,
-            Duration retryAfter,
-            Duration retention) {
-        this(
-                workers,
-                sharedBuffersMb,
-                redoDeadline,
-                cacheLimit,
-                walForSnapshot,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                retention,
-                Confinement.DEFAULT);
-    }
-
     public PageserverSettings withConfinement(Confinement chosen) {
         return with(redoDeadline, walForSnapshot, retention, chosen, maxWalForSnapshot);
     }
@@ -119,7 +65,9 @@ public record PageserverSettings(
                 Duration.ofMillis(1500),
                 Duration.ofSeconds(30),
                 Duration.ofSeconds(10),
-                Duration.ofMinutes(10));
+                Duration.ofMinutes(10),
+                Confinement.DEFAULT,
+                0);
     }
 
     private PageserverSettings with(

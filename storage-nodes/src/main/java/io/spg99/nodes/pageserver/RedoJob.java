@@ -29,17 +29,6 @@ public record RedoJob(
         sources = List.copyOf(sources);
     }
 
-    /** A job for a writer that runs. */
-    public RedoJob(
-            TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources, boolean mayWait) {
-        this(base, image, history, end, sources, mayWait, false);
-    }
-
-    /** A job for which somebody waits. */
-    public RedoJob(TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources) {
-        this(base, image, history, end, sources, false);
-    }
-
     RedoJob with(boolean hasEnded) {
         return new RedoJob(base, image, history, end, sources, mayWait, hasEnded);
     }

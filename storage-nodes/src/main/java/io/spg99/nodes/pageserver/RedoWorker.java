@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.nodes.pageserver.commit.CommitCollector;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.file.FileTree;
@@ -14,6 +15,7 @@ import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.WalBlocks;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -131,7 +133,8 @@ public final class RedoWorker implements SnapshotMaker {
             Clock clock,
             Supplier<ManifestFormat> format)
             throws IOException {
-        WalUploader uploader = new WalUploader(objects, identity, () -> false);
+        WalUploader uploader =
+                new WalUploader(objects, identity, () -> false, new CompositeMeterRegistry(), LineageChunking.DEFAULT);
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
         return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true, () -> false, 0);
     }
@@ -148,7 +151,8 @@ public final class RedoWorker implements SnapshotMaker {
             PageserverSettings settings,
             Clock clock)
             throws IOException {
-        WalUploader uploader = new WalUploader(objects, identity, () -> true);
+        WalUploader uploader =
+                new WalUploader(objects, identity, () -> true, new CompositeMeterRegistry(), LineageChunking.DEFAULT);
         Supplier<ManifestFormat> format = () -> ManifestFormat.VERSION_2_IF_LARGE;
         return open(binaries, user, images, objects, identity, library, directory, settings, clock, format, uploader);
     }

@@ -27,11 +27,17 @@ public record SnapshotForSeal(
         // The cut for a time is known only after the WAL has been read.
         Optional<Lsn> cut =
                 request.cut().lsn().filter(lsn -> request.cut().time().isEmpty());
-        Optional<RedoJob> job = cut.flatMap(end -> uploader.lastArchived(
-                        request.source().timeline())
-                .filter(last -> !last.end().isBefore(end))
-                .map(last -> new RedoJob(
-                        request.source(), request.image(), last.history().upTo(end), end, last.sources())));
+        Optional<RedoJob> job =
+                cut.flatMap(end -> uploader.lastArchived(request.source().timeline())
+                        .filter(last -> !last.end().isBefore(end))
+                        .map(last -> new RedoJob(
+                                request.source(),
+                                request.image(),
+                                last.history().upTo(end),
+                                end,
+                                last.sources(),
+                                false,
+                                false)));
         if (job.isPresent()) {
             Blocking.await(AskPattern.<PageserverCommand, Done>ask(
                             pageserver, replyTo -> new Pageserver.CatchUp(job.get(), replyTo), limit, scheduler)

@@ -17,35 +17,7 @@ public interface SnapshotMaker {
      * @param liveBytes   the part of that which the newest snapshot's layers take
      * @param cost        of the snapshot that was made, unless it has very little WAL
      */
-    record Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes, Optional<SnapshotCost> cost) {
-
-        /** Makes the same result whatever {@code postponed} is. */
-        @Deprecated
-        @SuppressWarnings("InlineMeSuggester")
-        public Result(
-                Optional<Manifest> newest,
-                long storedBytes,
-                Optional<Long> liveBytes,
-                Optional<SnapshotCost> cost,
-                boolean postponed) {
-            this(newest, storedBytes, liveBytes, cost);
-        }
-
-        public Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes) {
-            this(newest, storedBytes, liveBytes, Optional.empty());
-        }
-
-        public Result(Optional<Manifest> newest, long storedBytes) {
-            this(newest, storedBytes, Optional.empty());
-        }
-
-        /** Returns false, because a worker no longer postpones a snapshot. */
-        @Deprecated
-        @SuppressWarnings("InlineMeSuggester")
-        public boolean postponed() {
-            return false;
-        }
-    }
+    record Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes, Optional<SnapshotCost> cost) {}
 
     /** Makes a snapshot at the newest checkpoint of the writers up to {@code job.end()}, and archives their WAL on the way. */
     Result advance(RedoJob job) throws IOException;

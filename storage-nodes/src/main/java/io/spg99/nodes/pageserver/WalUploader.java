@@ -3,7 +3,6 @@ package io.spg99.nodes.pageserver;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.ArchiveWriter;
@@ -56,16 +55,6 @@ public final class WalUploader {
     private final SequencedMap<TimelineId, Timeline> timelines = new LinkedHashMap<>(16, 0.75f, true);
 
     /** @param allNodesReadIt whether every member of the cluster reads compressed segments; asked for each upload */
-    public WalUploader(ObjectStore objects, TlsIdentity identity, BooleanSupplier allNodesReadIt) {
-        this(objects, identity, allNodesReadIt, new CompositeMeterRegistry());
-    }
-
-    /** An uploader that reports its metrics. */
-    public WalUploader(
-            ObjectStore objects, TlsIdentity identity, BooleanSupplier allNodesReadIt, MeterRegistry meters) {
-        this(objects, identity, allNodesReadIt, meters, LineageChunking.DEFAULT);
-    }
-
     public WalUploader(
             ObjectStore objects,
             TlsIdentity identity,

@@ -92,28 +92,14 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     }
 
     /**
-     * Locks the directory and binds the WAL server, both released when the behavior stops. Blocks; to be called once per
-     * start, not for a restart by supervision.
+     * Locks the directory and binds the WAL server, both released when the behavior stops. Blocks; to be called once
+     * per start, not for a restart by supervision.
      *
+     * @param caughtUp run once, when it has its seat and follows the writers that the others follow; must not block
+     * @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block
+     * @param admitsCompute whether readers of WAL may use the certificate of PostgreSQL's servers; must not block
      * @throws IOException what is wrong with the directory, its other user, or the address
      */
-    public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings) throws IOException {
-        return create(settings, () -> {});
-    }
-
-    /** @param caughtUp run once, when it has its seat and follows the writers that the others follow; must not block */
-    public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings, Runnable caughtUp)
-            throws IOException {
-        return create(settings, caughtUp, () -> {});
-    }
-
-    /** @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block */
-    public static Behavior<SafekeeperCommand> create(
-            SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed) throws IOException {
-        return create(settings, caughtUp, diskFailed, () -> true);
-    }
-
-    /** @param admitsCompute whether readers of WAL may use the certificate of PostgreSQL's servers; must not block */
     public static Behavior<SafekeeperCommand> create(
             SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed, BooleanSupplier admitsCompute)
             throws IOException {

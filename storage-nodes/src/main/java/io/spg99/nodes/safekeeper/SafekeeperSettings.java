@@ -1,7 +1,6 @@
 package io.spg99.nodes.safekeeper;
 
 import io.spg99.nodes.safekeeper.log.LineageCuts;
-import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
@@ -42,39 +41,4 @@ public record SafekeeperSettings(
 
     /** Where {@code maxWal} is in the configuration. */
     public static final String MAX_WAL = "spg99.safekeeper.max-wal";
-
-    /** A Safekeeper that cuts no lineage. */
-    public SafekeeperSettings(
-            SafekeeperId id,
-            Path directory,
-            String bindHost,
-            int port,
-            String publicHost,
-            TlsIdentity identity,
-            ReplicationConnection.Connector connector,
-            long maxWal,
-            boolean atOnce,
-            SafekeeperGroup group) {
-        this(id, directory, bindHost, port, publicHost, identity, connector, maxWal, atOnce, group, LineageCuts.NEVER);
-    }
-
-    /** A Safekeeper of the first group. */
-    public SafekeeperSettings(
-            SafekeeperId id,
-            Path directory,
-            String bindHost,
-            int port,
-            String publicHost,
-            TlsIdentity identity,
-            ReplicationConnection.Connector connector,
-            long maxWal,
-            boolean atOnce) {
-        this(id, directory, bindHost, port, publicHost, identity, connector, maxWal, atOnce, SafekeeperGroup.FIRST);
-    }
-
-    /** For a WAL server that is reached at the address it listens on. */
-    public SafekeeperSettings(
-            SafekeeperId id, Path directory, String host, int port, TlsIdentity identity, long maxWal) {
-        this(id, directory, host, port, host, identity, PgReplicationConnection::open, maxWal, false);
-    }
 }

@@ -121,70 +121,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             TimerScheduler<Message> timers,
             Supplier<Logger> log,
             SafekeeperGroup group,
-            LineageCuts cuts) {
-
-        /** The world of a Safekeeper that cuts no lineage. */
-        public World(
-                SafekeeperId id,
-                Supplier<List<SafekeeperId>> stores,
-                TlsIdentity identity,
-                Supplier<WalSource> source,
-                Disks disks,
-                Map<TimelineId, ServedTimeline> served,
-                ReplicationConnection.Connector connector,
-                long maxWal,
-                Threads threads,
-                ActorRef<Message> self,
-                TimerScheduler<Message> timers,
-                Supplier<Logger> log,
-                SafekeeperGroup group) {
-            this(
-                    id,
-                    stores,
-                    identity,
-                    source,
-                    disks,
-                    served,
-                    connector,
-                    maxWal,
-                    threads,
-                    self,
-                    timers,
-                    log,
-                    group,
-                    LineageCuts.NEVER);
-        }
-
-        /** The world of a Safekeeper of the first group. */
-        public World(
-                SafekeeperId id,
-                Supplier<List<SafekeeperId>> stores,
-                TlsIdentity identity,
-                Supplier<WalSource> source,
-                Disks disks,
-                Map<TimelineId, ServedTimeline> served,
-                ReplicationConnection.Connector connector,
-                long maxWal,
-                Threads threads,
-                ActorRef<Message> self,
-                TimerScheduler<Message> timers,
-                Supplier<Logger> log) {
-            this(
-                    id,
-                    stores,
-                    identity,
-                    source,
-                    disks,
-                    served,
-                    connector,
-                    maxWal,
-                    threads,
-                    self,
-                    timers,
-                    log,
-                    SafekeeperGroup.FIRST);
-        }
-    }
+            LineageCuts cuts) {}
 
     /** The time between two position reports. The writer gets positions at once, on its own connection. */
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);

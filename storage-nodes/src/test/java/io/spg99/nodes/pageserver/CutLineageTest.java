@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -127,7 +128,7 @@ class CutLineageTest {
     void givenAnArchiveWithoutChunksThatHasLostItsHistoryFile_whenCutsBegin_thenItGetsTheOldTermsFirst()
             throws Exception {
         ModelDatabase.Moment first = database.archivedMoments().getFirst();
-        WalUploader withoutChunks = new WalUploader(timelines.objects, timelines.pageserver, () -> true);
+        WalUploader withoutChunks = walUploader(timelines.objects, timelines.pageserver, () -> true);
         timelines.safekeepers.allowCuts(false);
         writeTwoGenerations(withoutChunks);
         writeTwoGenerations(withoutChunks);

@@ -88,7 +88,8 @@ class HistoryServiceTest {
                 Lsn.ZERO,
                 contents,
                 new TimelineOwner("id", "tenant", "app"),
-                build);
+                build,
+                Optional.empty());
     }
 
     @Test

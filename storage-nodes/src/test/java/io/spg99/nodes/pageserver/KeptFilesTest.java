@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static io.spg99.nodes.pageserver.Workload.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -274,7 +275,7 @@ class KeptFilesTest {
         Files.delete(layer);
 
         StoredTimeline stored = new StoredTimeline(timelines.images.key(), writer.base, made.end(), made.end());
-        WalUploader uploader = new WalUploader(bucket, timelines.pageserver, () -> true);
+        WalUploader uploader = walUploader(bucket, timelines.pageserver, () -> true);
         assertEquals(
                 List.of(),
                 timelines

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -56,7 +57,7 @@ class LostSnapshotsTest {
     static void begin() throws Exception {
         timelines = TestTimelines.inTestData();
         bucket = timelines.root.resolve("objects");
-        uploader = new WalUploader(timelines.objects, timelines.pageserver, () -> true);
+        uploader = walUploader(timelines.objects, timelines.pageserver, () -> true);
         worker = timelines.redoWorker(timelines.objects).withPatches(() -> true);
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static io.spg99.nodes.pageserver.Workload.ask;
 import static io.spg99.nodes.pageserver.Workload.run;
 import static io.spg99.testing.rules.Limits.HANG;
@@ -174,7 +175,7 @@ class MajorUpgradeTest {
 
     private static QuorumReply.Prepared archive(Timeline timeline) throws IOException {
         QuorumReply.Prepared ended = timeline.prepare();
-        new WalUploader(timelines.objects, timelines.pageserver, () -> true)
+        walUploader(timelines.objects, timelines.pageserver, () -> true)
                 .archive(timeline.base, ended.history(), ended.end(), ended.sources());
         return ended;
     }
@@ -209,7 +210,8 @@ class MajorUpgradeTest {
                 Lsn.ZERO,
                 SealRequest.Contents.UNCHANGED,
                 new TimelineOwner("id", "tenant", DATABASE),
-                to);
+                to,
+                Optional.empty());
     }
 
     private static Sealed seal(SealRequest request, ObjectStore objects) throws IOException {

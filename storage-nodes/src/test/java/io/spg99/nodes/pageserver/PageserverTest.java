@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.pageserverSettings;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -60,7 +61,7 @@ class PageserverTest {
             new TimelineId("0123456789abcdef0123456789abcdef"), 7, 4 << 20, new Lsn(0x1000000), new byte[160]);
 
     /** A segment of WAL is enough, and age never comes. */
-    private static final PageserverSettings SETTINGS = new PageserverSettings(
+    private static final PageserverSettings SETTINGS = pageserverSettings(
             1, 16, NEVER, 1, 4 << 20, NEVER, Duration.ofMillis(1), NEVER, Duration.ofMillis(10), NEVER);
 
     private final Maker maker = new Maker();
@@ -164,7 +165,7 @@ class PageserverTest {
     }
 
     private void advance(ActorRef<PageserverCommand> told, long end, boolean over, boolean booting) {
-        told.tell(new PageserverCommand.Advance(
+        told.tell(PageserverFixtures.advance(
                 BASE,
                 "image",
                 WalHistory.of(1, BASE.start()).append(2, BASE.end()),
@@ -176,7 +177,8 @@ class PageserverTest {
     }
 
     private static PageserverReply.Snapshot snapshot(long end) {
-        return new PageserverReply.Snapshot(BASE.timeline(), new Lsn(end), new Lsn(end).segmentStart(4 << 20), 1000);
+        return new PageserverReply.Snapshot(
+                BASE.timeline(), new Lsn(end), new Lsn(end).segmentStart(4 << 20), 1000, Optional.empty(), 0);
     }
 
     private void expectSnapshot(long end) {
@@ -202,8 +204,8 @@ class PageserverTest {
         maker.newest = Optional.of(new Lsn(0x1001000));
         maker.storedBytes = 2000;
         advance(0x1401000, false);
-        asker.expectMessage(
-                new PageserverReply.Snapshot(BASE.timeline(), new Lsn(0x1001000), new Lsn(0x1000000), 2000));
+        asker.expectMessage(new PageserverReply.Snapshot(
+                BASE.timeline(), new Lsn(0x1001000), new Lsn(0x1000000), 2000, Optional.empty(), 0));
     }
 
     @Test
@@ -260,7 +262,9 @@ class PageserverTest {
                 over,
                 false,
                 asker.getRef(),
-                Optional.of(snapshot)));
+                Optional.of(snapshot),
+                Optional.empty(),
+                Optional.empty()));
     }
 
     private static TimelineBase base(int number) {
@@ -282,7 +286,7 @@ class PageserverTest {
         assertTrue(cost.secondsPerByte() < ReplayCost.ASSUMED.secondsPerByte(), cost::toString);
 
         report(pageserver, BASE, BASE.end().plus(1L << 50), 1000, false);
-        asker.expectMessage(new PageserverReply.Progress(BASE.timeline(), cost));
+        asker.expectMessage(new PageserverReply.Progress(BASE.timeline(), cost, Optional.empty()));
     }
 
     @Test
@@ -386,7 +390,7 @@ class PageserverTest {
     /** Returns a Pageserver with a snapshot at 0x1001000, whose cost 16 MB of WAL pay for. */
     private ActorRef<PageserverCommand> withCostlyWork(Duration age, Clock clock) throws InterruptedException {
         Duration delay = Duration.ofMillis(1);
-        PageserverSettings settings = new PageserverSettings(1, 16, NEVER, 1, 4 << 20, age, delay, NEVER, delay, NEVER);
+        PageserverSettings settings = pageserverSettings(1, 16, NEVER, 1, 4 << 20, age, delay, NEVER, delay, NEVER);
         ActorRef<PageserverCommand> told =
                 KIT.spawn(Pageserver.create(settings.withMaxWalForSnapshot(64 << 20), maker, clock));
         maker.cost = Optional.of(new SnapshotCost(4 << 20, 8 << 20, 100 << 20));
@@ -409,7 +413,8 @@ class PageserverTest {
                 false,
                 asker.getRef(),
                 Optional.of(new Lsn(0x1001000)),
-                Optional.of(new Lsn(checkpoint))));
+                Optional.of(new Lsn(checkpoint)),
+                Optional.empty()));
     }
 
     private void expectPlan(long gap, boolean costly) {
@@ -517,7 +522,7 @@ class PageserverTest {
     void givenABusyWriter_whenToldOfItAllTheTime_thenThatDoesNotPutItsSnapshotOff() {
         Duration delay = Duration.ofMillis(200);
         ActorRef<PageserverCommand> patient = KIT.spawn(Pageserver.create(
-                new PageserverSettings(1, 16, NEVER, 1, 4 << 20, NEVER, delay, NEVER, delay, NEVER),
+                pageserverSettings(1, 16, NEVER, 1, 4 << 20, NEVER, delay, NEVER, delay, NEVER),
                 maker,
                 Clock.systemUTC()));
         AtomicLong end = new AtomicLong(0x1001000);
@@ -555,7 +560,7 @@ class PageserverTest {
     void givenStartsWithoutAPause_whenWorkIsDue_thenTheyDoNotPostponeItForEver() {
         // No pause between two starts is as long as the delay.
         PageserverSettings settings =
-                new PageserverSettings(1, 16, NEVER, 1, 4 << 20, NEVER, NEVER, Duration.ofMillis(500), NEVER, NEVER);
+                pageserverSettings(1, 16, NEVER, 1, 4 << 20, NEVER, NEVER, Duration.ofMillis(500), NEVER, NEVER);
         ActorRef<PageserverCommand> busy = KIT.spawn(Pageserver.create(settings, maker, Clock.systemUTC()));
 
         Awaitility.await().until(() -> {
@@ -653,7 +658,7 @@ class PageserverTest {
             throws Exception {
         Duration age = Duration.ofMillis(500);
         ActorRef<PageserverCommand> told = KIT.spawn(Pageserver.create(
-                new PageserverSettings(
+                pageserverSettings(
                         1, 16, NEVER, 1, 4 << 20, age, Duration.ofMillis(1), NEVER, Duration.ofMillis(10), NEVER),
                 maker,
                 Clock.systemUTC()));
@@ -686,7 +691,7 @@ class PageserverTest {
             } finally {
                 running.decrementAndGet();
             }
-            return new Result(Optional.empty(), 0);
+            return new Result(Optional.empty(), 0, Optional.empty(), Optional.empty());
         }
 
         @Override
@@ -699,14 +704,14 @@ class PageserverTest {
     void givenMoreTimelinesThanWorkers_whenAllAreDue_thenTheyTakeTurnsAndEachRunsOnce() throws Exception {
         Gate gate = new Gate();
         ActorRef<PageserverCommand> told = KIT.spawn(Pageserver.create(
-                new PageserverSettings(
+                pageserverSettings(
                         2, 16, NEVER, 1, 4 << 20, NEVER, Duration.ofMillis(1), NEVER, Duration.ofMillis(10), NEVER),
                 gate,
                 Clock.systemUTC()));
         for (int i = 0; i < 5; i++) {
             TimelineBase base = base(i + 1);
             for (int again = 0; again < 3; again++) {
-                told.tell(new PageserverCommand.Advance(
+                told.tell(PageserverFixtures.advance(
                         base,
                         "image",
                         WalHistory.of(1, BASE.start()).append(2, BASE.end()),
@@ -737,7 +742,7 @@ class PageserverTest {
         maker.next();
         expectSnapshot(0x1001000);
         TestProbe<PageserverReply> other = KIT.createTestProbe(PageserverReply.class);
-        pageserver.tell(new PageserverCommand.Advance(
+        pageserver.tell(PageserverFixtures.advance(
                 BASE,
                 "image",
                 WalHistory.of(1, BASE.start()),

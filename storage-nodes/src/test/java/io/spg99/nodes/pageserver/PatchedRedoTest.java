@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static io.spg99.nodes.pageserver.TestTimelines.OWNER;
 import static io.spg99.nodes.pageserver.Workload.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -50,7 +51,7 @@ class PatchedRedoTest {
     @BeforeAll
     static void begin() throws Exception {
         timelines = new TestTimelines();
-        uploader = new WalUploader(timelines.objects, timelines.pageserver, () -> true);
+        uploader = walUploader(timelines.objects, timelines.pageserver, () -> true);
         RedoWorker worker = timelines.redoWorker(timelines.objects).withPatches(() -> true);
         parent = timelines.timeline();
         parent.start();

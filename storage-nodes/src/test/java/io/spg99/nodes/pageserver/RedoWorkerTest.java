@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.redoJob;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,6 +18,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -609,14 +611,15 @@ class RedoWorkerTest {
 
     private static void advanceFromTheBucketAlone(RedoWorker worker, RedoJob job) throws IOException {
         MeterRegistry meters = new SimpleMeterRegistry();
-        WalUploader uploader = new WalUploader(timelines.objects, timelines.pageserver, () -> true, meters);
+        WalUploader uploader =
+                new WalUploader(timelines.objects, timelines.pageserver, () -> true, meters, LineageChunking.DEFAULT);
         assertThrows(IOException.class, () -> uploader.archive(job.base(), job.history(), job.end(), List.of()));
         uploader.archive(job.base(), job.history(), job.end(), job.sources());
         assertEquals(1, meters.counter("spg99.wal.archive.failures").count());
         assertTrue(meters.counter("spg99.wal.archive.stored.bytes").count()
                 < meters.counter("spg99.wal.archive.input.bytes").count());
 
-        worker.advance(new RedoJob(job.base(), job.image(), job.history(), job.end(), List.of()));
+        worker.advance(redoJob(job.base(), job.image(), job.history(), job.end(), List.of()));
     }
 
     /** The archive has the job's lineage and WAL, and supplies it when the Safekeepers do not know the timeline. */
@@ -677,8 +680,8 @@ class RedoWorkerTest {
             timelines.user.writePrivate(
                     pgdata.resolve(file.getKey()), file.getValue().getBytes(StandardCharsets.UTF_8));
         }
-        PostgresProcess server = PostgresProcess.start(
-                new PostgresProcess.Launch(timelines.binaries, timelines.user, pgdata, Map.of(), false, line -> {}));
+        PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
+                timelines.binaries, timelines.user, pgdata, Map.of(), Map.of(), false, line -> {}));
         try {
             server.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
             try (Connection connection =

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static io.spg99.nodes.pageserver.TestTimelines.OWNER;
 import static io.spg99.nodes.pageserver.Workload.ask;
 import static io.spg99.nodes.pageserver.Workload.run;
@@ -91,7 +92,7 @@ class RepairTest {
     static void begin() throws Exception {
         timelines = new TestTimelines();
         bucket = timelines.root.resolve("objects");
-        uploader = new WalUploader(timelines.objects, timelines.pageserver, () -> true);
+        uploader = walUploader(timelines.objects, timelines.pageserver, () -> true);
         RedoWorker worker = timelines.redoWorker(timelines.objects);
         parent = timelines.timeline();
         parent.start();
@@ -431,7 +432,7 @@ class RepairTest {
             assertBranchHasAllRows();
             // No Safekeeper is asked, as if none had the lost segment any more.
             WalHistory lineage = uploader.served(main.id()).orElseThrow().history();
-            new WalUploader(timelines.objects, timelines.pageserver, () -> true)
+            walUploader(timelines.objects, timelines.pageserver, () -> true)
                     .archive(parent.base, lineage, second.end(), List.of());
         }
     }

@@ -3,11 +3,13 @@ package io.spg99.nodes.pageserver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.object.RequestObserver;
 import io.spg99.storage.object.S3ObjectStore;
 import io.spg99.storage.object.S3Settings;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import io.spg99.testing.rules.LongRunning;
 import java.io.File;
 import java.io.IOException;
@@ -34,17 +36,21 @@ class S3RedoTest {
 
     @Test
     void givenSnapshotsInABucket_whenGenerationsStartOnThem_thenNothingIsLost() throws Exception {
-        int port = FreePort.on(InetAddress.getLoopbackAddress());
+        int port = FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
         URI endpoint = URI.create("http://127.0.0.1:" + port);
         Process server = start(port);
         try (TestTimelines timelines = new TestTimelines();
                 HttpClient client = HttpClient.newHttpClient();
-                S3ObjectStore bucket = new S3ObjectStore(new S3Settings(
-                        Optional.of(endpoint),
-                        "us-east-1",
-                        "spg99",
-                        "platform",
-                        Optional.of(new S3Settings.Credentials("key", "secret"))))) {
+                S3ObjectStore bucket = new S3ObjectStore(
+                        new S3Settings(
+                                Optional.of(endpoint),
+                                "us-east-1",
+                                "spg99",
+                                "platform",
+                                Optional.of(new S3Settings.Credentials("key", "secret", Optional.empty())),
+                                Optional.empty(),
+                                Optional.empty()),
+                        RequestObserver.NONE)) {
             HttpRequest make = HttpRequest.newBuilder(endpoint.resolve("/spg99"))
                     .PUT(HttpRequest.BodyPublishers.noBody())
                     .build();
@@ -71,7 +77,7 @@ class S3RedoTest {
                         jar,
                         "--com.adobe.testing.s3mock.httpPort=" + port,
                         "--com.adobe.testing.s3mock.store.root=" + directory.resolve("buckets"),
-                        "--server.port=" + FreePort.on(InetAddress.getLoopbackAddress()))
+                        "--server.port=" + FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("server.log").toFile())

@@ -1,5 +1,8 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.redoJob;
+import static io.spg99.nodes.pageserver.PageserverFixtures.snapshotFiles;
+import static io.spg99.nodes.pageserver.PageserverFixtures.walUploader;
 import static io.spg99.nodes.pageserver.Workload.ask;
 import static io.spg99.nodes.pageserver.Workload.run;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
@@ -158,7 +161,7 @@ class SealerTest {
     }
 
     private static Lsn archive(Timeline timeline, QuorumReply.Prepared ended) throws IOException {
-        new WalUploader(timelines.objects, timelines.pageserver, () -> true)
+        walUploader(timelines.objects, timelines.pageserver, () -> true)
                 .archive(timeline.base, ended.history(), ended.end(), ended.sources());
         return ended.end();
     }
@@ -431,12 +434,12 @@ class SealerTest {
                 sealer.seal(branch(parent.base, at(snapshot.end()))).base();
         timelines.objects.deleteAll(new SnapshotStore(timelines.objects, sealed.timeline()).manifests());
         String image = timelines.images.key();
-        SnapshotFiles files = new SnapshotFiles(
+        SnapshotFiles files = snapshotFiles(
                 timelines.images,
                 timelines.objects,
                 timelines.user,
                 timelines.openCaches(ReadThroughSettings.DEFAULT, new SimpleMeterRegistry()));
-        RedoJob job = new RedoJob(sealed, image, sealed.history(), sealed.end().plus(8), List.of());
+        RedoJob job = redoJob(sealed, image, sealed.history(), sealed.end().plus(8), List.of());
 
         for (IOException failure : List.of(
                 assertThrows(IOException.class, () -> files.choose(image, sealed, 2, 0)),

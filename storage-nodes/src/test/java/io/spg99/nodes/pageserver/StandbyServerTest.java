@@ -343,7 +343,7 @@ class StandbyServerTest {
                 .memory()
                 .use(new CapacitySettings(
                         (used + whole.whole() / 2 + whole.whole() / 3) / 9 * 10, true, Duration.ofHours(1)));
-        Charge wake = timeline.node.memory().request(whole, Urgency.WAKE, Instant.now());
+        Charge wake = timeline.node.memory().request(Optional.empty(), whole, Urgency.WAKE, Instant.now());
 
         await("the wake").until(() -> wake.admission().isDone());
         GenerationEvent.Ended ended = next(GenerationEvent.Ended.class, any -> true);

@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.redoJob;
+import static io.spg99.nodes.pageserver.PageserverFixtures.snapshotFiles;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -16,7 +18,6 @@ import io.spg99.compute.generation.Recovery;
 import io.spg99.compute.generation.WalProvider;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ReadThroughCaches;
-import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
 import io.spg99.nodes.pageserver.cache.PageCache;
@@ -412,7 +413,7 @@ final class TestTimelines implements AutoCloseable {
         private ActorRef<GenerationCommand> actor =
                 safekeepers.kit().<GenerationCommand>createTestProbe().getRef();
         private TestProbe<GenerationEvent> owner = safekeepers.kit().createTestProbe(GenerationEvent.class);
-        private WriterAddress writer = new WriterAddress("127.0.0.1", 1);
+        private WriterAddress writer = new WriterAddress("127.0.0.1", 1, null, false);
 
         private Timeline(
                 TimelineBase base, String database, ObjectStore store, ReadThroughCaches cache, MeterRegistry meters)
@@ -425,7 +426,7 @@ final class TestTimelines implements AutoCloseable {
             node = new ComputeNode(
                     binaries,
                     user,
-                    new SnapshotFiles(images, store, user, cache),
+                    snapshotFiles(images, store, user, cache),
                     root.resolve("run"),
                     compute,
                     new FetchedWal(new WalArchive(store, base.timeline(), base.segmentSize()), compute),
@@ -515,18 +516,17 @@ final class TestTimelines implements AutoCloseable {
             return safekeepers.ask(
                     quorum,
                     QuorumReply.Prepared.class,
-                    asker -> new QuorumCommand.Prepare(generation, asker, events.getRef()));
+                    asker -> PageserverFixtures.prepare(generation, asker, events.getRef()));
         }
 
         /** Of what the running generation has written up to {@code end}. */
         RedoJob running(Lsn end) {
             QuorumReply.Prepared begun = current.orElseThrow();
-            return new RedoJob(
-                    base, image, begun.history().append(begun.generation(), begun.end()), end, begun.sources());
+            return redoJob(base, image, begun.history().append(begun.generation(), begun.end()), end, begun.sources());
         }
 
         RedoJob job(QuorumReply.Prepared prepared) {
-            return new RedoJob(base, image, prepared.history(), prepared.end(), prepared.sources());
+            return redoJob(base, image, prepared.history(), prepared.end(), prepared.sources());
         }
 
         /** Starts the next generation. */

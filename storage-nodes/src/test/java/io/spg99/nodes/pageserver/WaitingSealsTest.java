@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.PageserverFixtures.pageserverSettings;
+import static io.spg99.nodes.pageserver.PageserverFixtures.redoJob;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -42,7 +44,7 @@ class WaitingSealsTest {
 
     /** One worker for long replays, and no snapshot ever becomes due by itself. */
     private static final PageserverSettings SETTINGS =
-            new PageserverSettings(1, 16, NEVER, 1, Long.MAX_VALUE / 16, NEVER, NEVER, NEVER, NEVER, NEVER);
+            pageserverSettings(1, 16, NEVER, 1, Long.MAX_VALUE / 16, NEVER, NEVER, NEVER, NEVER, NEVER);
 
     private record Run(RedoJob job, CompletableFuture<Lsn> reaches) {}
 
@@ -73,7 +75,9 @@ class WaitingSealsTest {
                             List.of(),
                             List.of(),
                             List.of())),
-                    0);
+                    0,
+                    Optional.empty(),
+                    Optional.empty());
         }
 
         @Override
@@ -100,12 +104,12 @@ class WaitingSealsTest {
     private static RedoJob job(int timeline, long wal) {
         TimelineBase base =
                 new TimelineBase(new TimelineId("%032x".formatted(timeline)), 7, 4 << 20, START, new byte[160]);
-        return new RedoJob(base, "image", WalHistory.of(1, START), START.plus(wal), List.of());
+        return redoJob(base, "image", WalHistory.of(1, START), START.plus(wal), List.of());
     }
 
     private void write(int timeline, long wal) {
         RedoJob job = job(timeline, wal);
-        pageserver.tell(new PageserverCommand.Advance(
+        pageserver.tell(PageserverFixtures.advance(
                 job.base(),
                 job.image(),
                 job.history(),

@@ -198,7 +198,7 @@ final class TestPostgres {
         }
 
         WriterAddress address() {
-            return new WriterAddress("127.0.0.1", server.port());
+            return new WriterAddress("127.0.0.1", server.port(), null, false);
         }
 
         Path wal() {

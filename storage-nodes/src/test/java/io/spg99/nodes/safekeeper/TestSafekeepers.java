@@ -22,6 +22,7 @@ import io.spg99.storage.safekeeper.StoreReport;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.socket.PortRange;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
@@ -53,7 +54,7 @@ public final class TestSafekeepers implements AutoCloseable {
     private volatile boolean allowsCuts = true;
     private final Path root;
     private final TlsIdentity identity;
-    private final ReceptionistSafekeepers directory = new ReceptionistSafekeepers();
+    private final ReceptionistSafekeepers directory = new ReceptionistSafekeepers(SafekeeperGroup.FIRST);
     private final Set<SafekeeperId> failedDisks = ConcurrentHashMap.newKeySet();
     private final Map<SafekeeperId, ActorRef<SafekeeperCommand>> running = new HashMap<>();
     private final Map<SafekeeperId, Integer> ports = new HashMap<>();
@@ -72,7 +73,7 @@ public final class TestSafekeepers implements AutoCloseable {
         this.cuts = new LineageCuts(chunking, urgent -> allowsCuts);
         this.root = root;
         this.identity = identity;
-        kit.spawn(directory.follow());
+        kit.spawn(directory.follow(reachable -> {}));
         kit.spawn(listen());
         // New ones have their seats once they know of each other.
         for (SafekeeperId id : SafekeeperId.ALL) {
@@ -123,7 +124,7 @@ public final class TestSafekeepers implements AutoCloseable {
     void spawn(SafekeeperId id) throws IOException {
         int port = ports.computeIfAbsent(id, any -> {
             try {
-                return FreePort.on(InetAddress.getLoopbackAddress());
+                return FreePort.on(InetAddress.getLoopbackAddress(), PortRange.DEFAULT);
             } catch (IOException e) {
                 throw new java.io.UncheckedIOException(e);
             }
@@ -144,7 +145,8 @@ public final class TestSafekeepers implements AutoCloseable {
                                 SafekeeperGroup.FIRST,
                                 cuts),
                         () -> {},
-                        () -> failedDisks.add(id))));
+                        () -> failedDisks.add(id),
+                        () -> true)));
     }
 
     /** The tests' writers have PostgreSQL's own wal_sender_timeout, and a new stream must not hide one that has stalled. */
@@ -182,7 +184,7 @@ public final class TestSafekeepers implements AutoCloseable {
     }
 
     public ActorRef<QuorumCommand> quorum(TimelineBase base) {
-        return kit.spawn(WalQuorum.create(base, directory, WalQuorumSettings.DEFAULT));
+        return kit.spawn(WalQuorum.create(base, directory, WalQuorumSettings.DEFAULT, lags -> {}));
     }
 
     /** Asks the quorum and waits for that kind of answer. */
@@ -217,7 +219,7 @@ public final class TestSafekeepers implements AutoCloseable {
     }
 
     public WalSource source(SafekeeperId id) {
-        return new WalSource(id, "127.0.0.1", requireNonNull(ports.get(id)));
+        return new WalSource(id, "127.0.0.1", requireNonNull(ports.get(id)), null);
     }
 
     public ActorRef<SafekeeperCommand> ref(SafekeeperId id) {

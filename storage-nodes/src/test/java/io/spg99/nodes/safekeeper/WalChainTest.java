@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.nodes.pageserver.PageserverFixtures;
+import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
@@ -42,6 +44,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -115,7 +118,9 @@ class WalChainTest {
 
     private QuorumReply.Prepared prepare(ActorRef<QuorumCommand> by, int generation) {
         return safekeepers.ask(
-                by, QuorumReply.Prepared.class, asker -> new QuorumCommand.Prepare(generation, asker, unfollowables()));
+                by,
+                QuorumReply.Prepared.class,
+                asker -> PageserverFixtures.prepare(generation, asker, unfollowables()));
     }
 
     private TestPostgres.Generation start(QuorumReply.Prepared prepared) throws Exception {
@@ -393,7 +398,7 @@ class WalChainTest {
                         .ask(
                                 quorum,
                                 QuorumReply.Superseded.class,
-                                asker -> new QuorumCommand.Prepare(3, asker, unfollowables()))
+                                asker -> PageserverFixtures.prepare(3, asker, unfollowables()))
                         .getClass());
 
         // After a clean stop the next generation begins where the shutdown checkpoint ends.
@@ -588,7 +593,9 @@ class WalChainTest {
                 "sk9",
                 safekeeperIdentity,
                 HANG,
-                HANG);
+                HANG,
+                Optional.empty(),
+                SafekeeperGroup.FIRST);
         try (ReplicationConnection second = PgReplicationConnection.open(target)) {
             try (ReplicationConnection first = PgReplicationConnection.open(target)) {
                 first.claim("sk9");
@@ -705,8 +712,22 @@ class WalChainTest {
     void givenARunningSafekeeper_whenASecondUsesItsDirectory_thenItIsRefused() {
         IOException refused = assertThrows(
                 IOException.class,
-                () -> Safekeeper.create(new SafekeeperSettings(
-                        SK1, safekeepers.directory(SK1), "127.0.0.1", 0, safekeeperIdentity, 16L << 30)));
+                () -> Safekeeper.create(
+                        new SafekeeperSettings(
+                                SK1,
+                                safekeepers.directory(SK1),
+                                "127.0.0.1",
+                                0,
+                                "127.0.0.1",
+                                safekeeperIdentity,
+                                PgReplicationConnection::open,
+                                16L << 30,
+                                false,
+                                SafekeeperGroup.FIRST,
+                                LineageCuts.NEVER),
+                        () -> {},
+                        () -> {},
+                        () -> true));
 
         assertTrue(String.valueOf(refused.getMessage()).contains("another Safekeeper"), refused.getMessage());
     }

@@ -277,16 +277,6 @@ public final class ReadThrough implements AutoCloseable {
         return evictor.switchSource(newer, end, sizes);
     }
 
-    /**
-     * Says where the first source ends.
-     *
-     * @deprecated pass that LSN to {@code create}
-     */
-    @Deprecated
-    public void firstSourceEndsAt(Lsn end, Map<RelationFile, Integer> listed) {
-        evictor.describeFirstSource(end, file -> listed.getOrDefault(file, 0));
-    }
-
     /** Returns all blocks of a listed file, or empty if it has none. */
     public Optional<BlockRange> all(RelationFile file) {
         int blocks = map.blocks(map.require(file));

@@ -74,17 +74,9 @@ public final class SharedDisk implements AutoCloseable {
     }
 
     /**
-     * Begins to lend. Must be called at most once.
+     * Begins to lend. The caches give up a part of their shares rather than fill the disk. Must be called at most once.
      *
      * @param nearlyFull returns for the size of a disk the free space at which health warns, both in bytes
-     */
-    public void start(Path directory, LongUnaryOperator nearlyFull) {
-        start(directory, nearlyFull, total -> 0);
-    }
-
-    /**
-     * Like the other method, for caches that also give up a part of their shares rather than fill the disk.
-     *
      * @param leastFree returns for the size of a disk the free space at which they do so, both in bytes
      */
     public void start(Path directory, LongUnaryOperator nearlyFull, LongUnaryOperator leastFree) {

@@ -12,7 +12,6 @@ import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
-import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.IoSupplier;
 import io.spg99.storage.wal.Lsn;
@@ -43,10 +42,6 @@ public final class HistoryChecker {
     private final ObjectStore objects;
     private final int parallel;
     private final Pins pins;
-
-    public HistoryChecker(ObjectStore objects) {
-        this(objects, SnapshotRetention.PARALLEL);
-    }
 
     /** @param parallel the most requests at once; with 1, the caller's thread makes all of them */
     public HistoryChecker(ObjectStore objects, int parallel) {

@@ -28,10 +28,6 @@ import java.util.TreeMap;
 record DirectoryChanges(
         Path root, List<String> directories, List<FileChange> files, BlockObserver observer, BaseCache bases) {
 
-    DirectoryChanges(Path root, List<String> directories, List<FileChange> files) {
-        this(root, directories, files, BlockObserver.NONE, BaseCache.NONE);
-    }
-
     DirectoryChanges with(BlockObserver other, BaseCache cache) {
         return new DirectoryChanges(root, directories, files, other, cache);
     }
@@ -69,7 +65,12 @@ record DirectoryChanges(
             }
         }
         compare(before, directory.root(), compared, files);
-        return new DirectoryChanges(directory.root(), content.directories(), List.copyOf(files.values()));
+        return new DirectoryChanges(
+                directory.root(),
+                content.directories(),
+                List.copyOf(files.values()),
+                BlockObserver.NONE,
+                BaseCache.NONE);
     }
 
     /** Returns what is known to be written, and adds the blocks that may be to {@code compared}. */

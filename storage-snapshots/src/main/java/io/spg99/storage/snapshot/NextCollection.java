@@ -16,10 +16,6 @@ public final class NextCollection {
     private final FutureStamps stamps;
     private long againMillis = Long.MAX_VALUE;
 
-    public NextCollection(long nowMillis, Duration grace) {
-        this(nowMillis, grace, new FutureStamps());
-    }
-
     NextCollection(long nowMillis, Duration grace, FutureStamps stamps) {
         this.stamps = stamps;
         this.nowMillis = nowMillis;

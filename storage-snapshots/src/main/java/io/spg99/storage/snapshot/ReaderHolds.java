@@ -25,8 +25,6 @@ import java.util.stream.Stream;
  */
 public record ReaderHolds(List<Lsn> wal, List<Renewal> snapshots) {
 
-    static final ReaderHolds NONE = new ReaderHolds(List.of(), List.of());
-
     private static final Pattern WAL = Pattern.compile("wal-([0-9A-F]{16})");
     private static final Pattern SNAPSHOT = Pattern.compile(
             "snapshot-([0-9A-F]{16})-([0-9A-F]{16})-[0-9A-F]{16}(?:-(" + SnapshotStore.NAME.pattern() + "))?");

@@ -27,17 +27,11 @@ public final class SnapshotBlocks implements BlockSource {
     /** Made when it is first asked for; until it is there only what lies together in a file is known to be together. */
     private final AtomicReference<@Nullable CompletableFuture<LayerContents>> contents = new AtomicReference<>();
 
-    /** @param blocking runs reads of object storage and writes of local files */
-    public SnapshotBlocks(SnapshotReader snapshot, Executor blocking) {
-        this(snapshot, blocking, false);
-    }
-
-    /** @param isOnlySource no newer snapshot takes over, so a read of a missing object is not worth repeating */
-    public SnapshotBlocks(SnapshotReader snapshot, Executor blocking, boolean isOnlySource) {
-        this(snapshot, blocking, isOnlySource, BaseCache.NONE);
-    }
-
-    /** @param bases is offered the base of each block that is read */
+    /**
+     * @param blocking runs reads of object storage and writes of local files
+     * @param isOnlySource no newer snapshot takes over, so a read of a missing object is not worth repeating
+     * @param bases is offered the base of each block that is read
+     */
     public SnapshotBlocks(SnapshotReader snapshot, Executor blocking, boolean isOnlySource, BaseCache bases) {
         this.bases = bases;
         this.snapshot = snapshot;

@@ -114,41 +114,14 @@ public final class SnapshotBuilder {
     }
 
     /**
-     * Stores the new layers and run tables. The snapshot becomes real with {@link SnapshotStore#publish}.
+     * Does the same with a cache of the previous snapshot's bases, which then has those of the new one.
      *
-     * @param before    the snapshot that the directory was made from, see {@link DataDirectory#hydrate} and
-     *                  {@link SoftBasebackup#lay}
+     * @param before the snapshot that the directory was made from, see {@link DataDirectory#hydrate} and {@link
+     *     SoftBasebackup#lay}
      * @param untouched the directory's content at that time
-     * @param through   its agent, if it is read through; no server runs there any more
-     * @param scratch   name for a temporary file of at most one layer, removed again. Patches get another beside it
+     * @param through its agent, if it is read through; no server runs there any more
+     * @param scratch name for a temporary file of at most one layer, removed again. Patches get another beside it
      */
-    public static Manifest build(
-            SnapshotStore store,
-            SnapshotReader before,
-            DataDirectory directory,
-            DataDirectory.Content untouched,
-            Optional<ReadThrough> through,
-            Target target,
-            Path scratch)
-            throws IOException {
-        return build(store, before, directory, untouched, through, target, scratch, BlockObserver.NONE);
-    }
-
-    /** Does the same, and shows the observer the blocks of which it tries to make patches. */
-    public static Manifest build(
-            SnapshotStore store,
-            SnapshotReader before,
-            DataDirectory directory,
-            DataDirectory.Content untouched,
-            Optional<ReadThrough> through,
-            Target target,
-            Path scratch,
-            BlockObserver observer)
-            throws IOException {
-        return build(store, before, directory, untouched, through, target, scratch, observer, BaseCache.NONE);
-    }
-
-    /** Does the same with a cache of the previous snapshot's bases, which then has those of the new one. */
     public static Manifest build(
             SnapshotStore store,
             SnapshotReader before,

@@ -177,15 +177,10 @@ public final class SnapshotReader {
     }
 
     /**
-     * Reads several ranges, of any files, in their order.
+     * Does the same, and offers the cache each block before its patch is applied.
      *
      * @throws CorruptSnapshotException if what is stored is not what was written
      */
-    byte[] read(List<BlockRange> ranges) throws IOException {
-        return read(ranges, BaseCache.NONE);
-    }
-
-    /** Does the same, and offers the cache each block before its patch is applied. */
     byte[] read(List<BlockRange> ranges, BaseCache bases) throws IOException {
         List<FilePart> parts = new ArrayList<>(ranges.size());
         RelationFile previous = null;

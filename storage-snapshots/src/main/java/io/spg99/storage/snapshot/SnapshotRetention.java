@@ -64,10 +64,6 @@ public final class SnapshotRetention {
      */
     public record Needed(ManifestHeads.Listing manifests, boolean onImage, Pins.Pinned pinned, ReaderHolds readers) {
 
-        public Needed(ManifestHeads.Listing manifests, boolean onImage, Pins.Pinned pinned) {
-            this(manifests, onImage, pinned, ReaderHolds.NONE);
-        }
-
         /** Returns false if something is damaged or there is no manifest. Nothing may be deleted then. */
         public boolean isKnown() {
             return !manifests.readable().isEmpty()

@@ -70,16 +70,6 @@ public final class StoredLayer {
                 .findFirst();
     }
 
-    /** Reads a whole object without a manifest. Returns false if it is damaged, lacks a block, or is no layer. */
-    public static boolean isIntact(ObjectStore objects, String key, long bytes) throws IOException {
-        return isIntact(ObjectBytes.of(objects), key, bytes);
-    }
-
-    /** The same for a copy of the object in any place. */
-    public static boolean isIntact(ObjectBytes place, String key, long bytes) throws IOException {
-        return absentBlocks(place, key, bytes).filter(BitSet::isEmpty).isPresent();
-    }
-
     /** Reads a whole object without a manifest. The result is empty if it is damaged, or is no layer. */
     public static Optional<BitSet> absentBlocks(ObjectBytes place, String key, long bytes) throws IOException {
         if (bytes < LayerFormat.HEADER + LayerFormat.FOOTER) {
@@ -148,12 +138,6 @@ public final class StoredLayer {
         }
         LayerCopy copy = new LayerCopy(source, ObjectBytes.of(objects));
         return new State(copy.problem().map(problem -> new Fault(problem, copy.unreadable())), copy.absent());
-    }
-
-    /** Returns the paths of the manifest's files that have blocks in these groups, or may have. */
-    public List<String> filesIn(BitSet groups, Manifest manifest) throws IOException {
-        return List.copyOf(lostBlocks(new State(Optional.of(new Fault("", groups)), new BitSet()), manifest)
-                .keySet());
     }
 
     /** Returns the blocks that a reader of the manifest cannot get from this layer, by the path of their file. */

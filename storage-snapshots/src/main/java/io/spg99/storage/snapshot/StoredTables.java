@@ -18,12 +18,6 @@ public final class StoredTables {
     /** @param files the paths of those whose table cannot be read */
     public record Fault(String problem, List<String> files) {}
 
-    /** Makes the manifest's snapshot again, from an older one. */
-    @FunctionalInterface
-    public interface Replay {
-        SnapshotReader run() throws IOException;
-    }
-
     private static final byte[] HEADER = LayerFormat.buffer(TableObject.HEADER)
             .putInt(TableObject.MAGIC)
             .putInt(TableObject.VERSION)
@@ -101,18 +95,6 @@ public final class StoredTables {
     private static boolean hasTable(byte[] content, SnapshotFile file) {
         StoredTable table = file.table().orElseThrow();
         return LayerFormat.crc(content, table.offset(), table.length()) == table.checksum();
-    }
-
-    /**
-     * Returns the object's content, with each table from the first source that has it: the object, its copy, the cache
-     * or a replay. A table that none of them has stays damaged.
-     */
-    public byte[] rebuild(ObjectBytes cache, Replay replay) throws IOException {
-        byte[] content = merge(key, List.of(this), List.of(cache));
-        if (!areIn(content)) {
-            fillIn(content, replay.run());
-        }
-        return content;
     }
 
     /**

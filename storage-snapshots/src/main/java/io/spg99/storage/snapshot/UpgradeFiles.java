@@ -93,7 +93,8 @@ public final class UpgradeFiles {
         SortedMap<String, FileChange> files = new TreeMap<>();
         content.files().forEach((path, stamp) -> files.put(path, FileChange.whole(path, stamp.size())));
         placeholders.forEach((path, file) -> files.put(path, FileChange.none(file)));
-        DirectoryChanges changes = new DirectoryChanges(pgdata, content.directories(), List.copyOf(files.values()));
+        DirectoryChanges changes = new DirectoryChanges(
+                pgdata, content.directories(), List.copyOf(files.values()), BlockObserver.NONE, BaseCache.NONE);
         return new SnapshotBuilder(store, old, changes, target, scratch, SnapshotLimits.DEFAULT).build();
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.snapshotBlocks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,8 @@ import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.BaseCache;
+import io.spg99.storage.snapshot.BlockObserver;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotBlocks;
@@ -102,7 +105,7 @@ class SlruTest {
                 shared,
                 SELF,
                 laid.sizes(),
-                new SnapshotBlocks(snapshot, ForkJoinPool.commonPool(), true),
+                new SnapshotBlocks(snapshot, ForkJoinPool.commonPool(), true, BaseCache.NONE),
                 ReadThroughSettings.DEFAULT);
         laid.tell(agent);
         process = FileCalls.start(ReadThroughTest.program(), pgdata, library.environment(shared, pgdata));
@@ -126,7 +129,9 @@ class SlruTest {
                 EMPTY,
                 through,
                 new SnapshotBuilder.Target(2, end, end, clock, 1),
-                root.resolve("scratch"));
+                root.resolve("scratch"),
+                BlockObserver.NONE,
+                BaseCache.NONE);
     }
 
     private String read(String path, int block) throws IOException {
@@ -191,7 +196,7 @@ class SlruTest {
             change(plain);
         }
         SnapshotReader newer = snapshot.at(next(whole, Optional.empty()));
-        BlockSource source = new SnapshotBlocks(newer, ForkJoinPool.commonPool());
+        BlockSource source = snapshotBlocks(newer, ForkJoinPool.commonPool());
         assertFalse(agent.moveTo(source, newer.manifest().end(), newer::blocks), "it lacks a segment that is in use");
 
         change(process);

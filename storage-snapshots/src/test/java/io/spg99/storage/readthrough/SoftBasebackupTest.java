@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.snapshotBlocks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,7 +9,6 @@ import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.DataDirectory;
-import io.spg99.storage.snapshot.SnapshotBlocks;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.SoftBasebackup;
@@ -66,7 +66,7 @@ class SoftBasebackupTest {
                         pgdata,
                         shared,
                         user,
-                        new SnapshotBlocks(snapshot, ForkJoinPool.commonPool()),
+                        snapshotBlocks(snapshot, ForkJoinPool.commonPool()),
                         ReadThroughSettings.DEFAULT);
                 TestCluster cluster = TestCluster.start(pgdata, library.environment(shared, pgdata))) {
             assertEquals("20000", cluster.query("select count(*) from t where length(filler) = 100"));

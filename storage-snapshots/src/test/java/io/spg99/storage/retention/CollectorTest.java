@@ -19,6 +19,7 @@ import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.MemoryStore;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotHold;
+import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.wal.Lsn;
@@ -46,7 +47,7 @@ class CollectorTest {
     private final SnapshotStore store = new SnapshotStore(objects, ROOT.timeline());
     private final WalArchive archive = new WalArchive(objects, ROOT.timeline(), SEGMENT);
     private final Pins pins = new Pins(objects);
-    private final HistoryChecker checker = new HistoryChecker(objects);
+    private final HistoryChecker checker = new HistoryChecker(objects, SnapshotRetention.PARALLEL);
     private Instant now = BEGIN;
     private boolean mayDelete = true;
     private final InstantSource time = () -> now;

@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.snapshotBlocks;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -358,8 +359,7 @@ class LayerRebuildTest {
         Manifest manifest = golden(FORMAT_10);
         overwrite(manifest, new byte[LayerFormat.HEADER]);
 
-        CompletionStage<ByteBuffer> read = new SnapshotBlocks(
-                        new SnapshotReader(store, manifest, directory), Runnable::run)
+        CompletionStage<ByteBuffer> read = snapshotBlocks(new SnapshotReader(store, manifest, directory), Runnable::run)
                 .read(RelationFile.parse(PATH).orElseThrow(), 0, 1);
 
         assertEquals(

@@ -51,7 +51,8 @@ class PatchedReadsTest {
     private static void assertReads(UpdatedTable table, SnapshotReader reader, int first, int count)
             throws IOException {
         assertArrayEquals(
-                table.content(first, count), reader.read(List.of(new BlockRange(UpdatedTable.FILE, first, count))));
+                table.content(first, count),
+                reader.read(List.of(new BlockRange(UpdatedTable.FILE, first, count)), BaseCache.NONE));
     }
 
     private static void scan(UpdatedTable table, SnapshotReader reader, int blocks, int threads) throws IOException {
@@ -135,7 +136,7 @@ class PatchedReadsTest {
 
         for (int i = 0; i < list.size(); i += REQUEST) {
             byte[] last = table.content(list.get(i + REQUEST - 1).first(), 1);
-            byte[] read = reader.read(list.subList(i, i + REQUEST));
+            byte[] read = reader.read(list.subList(i, i + REQUEST), BaseCache.NONE);
             assertArrayEquals(last, Arrays.copyOfRange(read, read.length - Blocks.SIZE, read.length));
         }
 

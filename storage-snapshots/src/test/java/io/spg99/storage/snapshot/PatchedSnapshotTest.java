@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.directoryChanges;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -175,7 +176,7 @@ class PatchedSnapshotTest {
         Manifest made = new SnapshotBuilder(
                         store,
                         new SnapshotReader(store, newest, root),
-                        new DirectoryChanges(root, List.of("base", "base/5"), files).with(BlockObserver.NONE, cache),
+                        directoryChanges(root, List.of("base", "base/5"), files).with(BlockObserver.NONE, cache),
                         new SnapshotBuilder.Target(2, end, end, clock, random.nextLong(), format),
                         root.resolve("scratch"),
                         LIMITS)
@@ -214,7 +215,7 @@ class PatchedSnapshotTest {
                 expected.write(content(file.path()), first * Blocks.SIZE, count * Blocks.SIZE);
             }
         }
-        assertArrayEquals(expected.toByteArray(), reader.read(ranges));
+        assertArrayEquals(expected.toByteArray(), reader.read(ranges, BaseCache.NONE));
     }
 
     @Test

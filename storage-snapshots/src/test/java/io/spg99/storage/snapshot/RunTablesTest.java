@@ -1,5 +1,7 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.directoryChanges;
+import static io.spg99.storage.snapshot.SnapshotFixtures.snapshotBlocks;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -114,7 +116,7 @@ class RunTablesTest {
         return new SnapshotBuilder(
                         through,
                         new SnapshotReader(through, newest, root),
-                        new DirectoryChanges(root, List.of("base", "base/5"), files),
+                        directoryChanges(root, List.of("base", "base/5"), files),
                         new SnapshotBuilder.Target(2, end, end, clock, random.nextLong(), format),
                         root.resolve("scratch"),
                         LIMITS)
@@ -325,14 +327,14 @@ class RunTablesTest {
         CountingStore counting = new CountingStore(objects);
         Manifest manifest = fragmented();
         SnapshotReader reader = new SnapshotReader(new SnapshotStore(counting, manifest.timeline()), manifest, root);
-        SnapshotBlocks source = new SnapshotBlocks(reader, Runnable::run);
+        SnapshotBlocks source = snapshotBlocks(reader, Runnable::run);
         RelationFile file = RelationFile.parse(FIRST).orElseThrow();
 
         List<BlockRange> alone = source.together(file, 3);
         assertEquals(List.of(new BlockRange(file, 3, 1)), alone);
         assertEquals(0, counting.calls.get());
 
-        reader.read(alone);
+        reader.read(alone, BaseCache.NONE);
         assertEquals(
                 List.of(new BlockRange(file, 0, 1), new BlockRange(file, 2, 3), new BlockRange(file, 6, 2)),
                 source.together(file, 3));
@@ -348,11 +350,13 @@ class RunTablesTest {
         List<BlockRange> damaged =
                 List.of(new BlockRange(RelationFile.parse(FIRST).orElseThrow(), 0, 1));
 
-        CorruptSnapshotException e = assertThrows(CorruptSnapshotException.class, () -> reader.read(damaged));
+        CorruptSnapshotException e =
+                assertThrows(CorruptSnapshotException.class, () -> reader.read(damaged, BaseCache.NONE));
         assertTrue(String.valueOf(e.getMessage()).contains("object=" + key), e.getMessage());
         assertEquals(
                 Blocks.SIZE,
-                reader.read(List.of(new BlockRange(RelationFile.parse(SECOND).orElseThrow(), 0, 1))).length);
+                reader.read(List.of(new BlockRange(RelationFile.parse(SECOND).orElseThrow(), 0, 1)), BaseCache.NONE)
+                        .length);
 
         update(SECOND, 10);
         snapshot(new SnapshotStore(objects, newest.timeline()), ManifestFormat.UNCHANGED);

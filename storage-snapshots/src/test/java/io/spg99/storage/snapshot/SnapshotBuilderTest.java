@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.snapshotBlocks;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -123,7 +124,9 @@ class SnapshotBuilderTest {
                 Optional.empty(),
                 new SnapshotBuilder.Target(
                         2, BASE.end().plus(made * 1000L), BASE.end().plus(made * 1000L + 100), at(1000 + made), made),
-                root.resolve("scratch"));
+                root.resolve("scratch"),
+                BlockObserver.NONE,
+                BaseCache.NONE);
         assertTrue(store.publish(manifest));
         assertFalse(Files.exists(root.resolve("scratch")));
         return manifest;
@@ -334,7 +337,7 @@ class SnapshotBuilderTest {
             });
         }
         SnapshotReader reader = new SnapshotReader(store, manifest, image);
-        SnapshotBlocks source = new SnapshotBlocks(reader, Runnable::run);
+        SnapshotBlocks source = snapshotBlocks(reader, Runnable::run);
         Map<Long, List<BlockRange>> expected = groups(manifest);
         List<BlockRange> all = reader.inOrder(everyBlock(manifest));
         assertEquals(
@@ -373,7 +376,7 @@ class SnapshotBuilderTest {
             overwrite("base/5/16385", 300, blocks(21));
         });
         SnapshotReader reader = new SnapshotReader(store, manifest, image);
-        SnapshotBlocks source = new SnapshotBlocks(reader, Runnable::run);
+        SnapshotBlocks source = snapshotBlocks(reader, Runnable::run);
         RelationFile table = RelationFile.parse("base/5/16385").orElseThrow();
         RelationFile catalog = RelationFile.parse("base/5/1259").orElseThrow();
 
@@ -404,10 +407,10 @@ class SnapshotBuilderTest {
         RelationFile table = RelationFile.parse("base/5/16385").orElseThrow();
         List<BlockRange> around = List.of(new BlockRange(table, 7, 1), new BlockRange(table, 16, 1));
 
-        assertArrayEquals(bytes(around), reader.read(around));
+        assertArrayEquals(bytes(around), reader.read(around, BaseCache.NONE));
         assertThrows(
                 CorruptSnapshotException.class,
-                () -> reader.read(List.of(new BlockRange(table, 7, 1), new BlockRange(table, 8, 1))));
+                () -> reader.read(List.of(new BlockRange(table, 7, 1), new BlockRange(table, 8, 1)), BaseCache.NONE));
     }
 
     @Test
@@ -418,9 +421,9 @@ class SnapshotBuilderTest {
         List<BlockRange> table =
                 List.of(new BlockRange(RelationFile.parse("base/5/16385").orElseThrow(), 0, 200));
 
-        assertArrayEquals(bytes(table), new SnapshotReader(node, manifest, image).read(table));
+        assertArrayEquals(bytes(table), new SnapshotReader(node, manifest, image).read(table, BaseCache.NONE));
         assertEquals(2, counting.calls.getAndSet(0));
-        assertArrayEquals(bytes(table), new SnapshotReader(node, manifest, image).read(table));
+        assertArrayEquals(bytes(table), new SnapshotReader(node, manifest, image).read(table, BaseCache.NONE));
         assertEquals(1, counting.calls.get());
     }
 
@@ -462,7 +465,8 @@ class SnapshotBuilderTest {
 
         assertArrayEquals(
                 bytes(table),
-                new SnapshotReader(new SnapshotStore(damaging, BASE.timeline()), manifest, image).read(table));
+                new SnapshotReader(new SnapshotStore(damaging, BASE.timeline()), manifest, image)
+                        .read(table, BaseCache.NONE));
     }
 
     private Manifest fragmented() throws IOException {

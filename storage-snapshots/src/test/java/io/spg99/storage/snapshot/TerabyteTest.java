@@ -1,5 +1,7 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.directoryChanges;
+import static io.spg99.storage.snapshot.SnapshotFixtures.snapshotBlocks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -65,7 +67,9 @@ class TerabyteTest {
                 new DataDirectory.Content(List.of(), Map.of()),
                 Optional.empty(),
                 target(image),
-                root.resolve("scratch"));
+                root.resolve("scratch"),
+                BlockObserver.NONE,
+                BaseCache.NONE);
         List<SnapshotFile> files = new ArrayList<>();
         for (int i = 0; i < CATALOG_FILES; i++) {
             files.add(new SnapshotFile(
@@ -103,7 +107,7 @@ class TerabyteTest {
         SnapshotStore store = new SnapshotStore(counting, BASE.timeline(), cache);
         SnapshotReader reader = new SnapshotReader(store, store.newest().orElseThrow(), root);
         SoftBasebackup laid = SoftBasebackup.lay(reader, pgdata, new DataDirectory.Content(List.of(), Map.of()), SELF);
-        new SnapshotBlocks(reader, Runnable::run).together(LARGE, 1);
+        snapshotBlocks(reader, Runnable::run).together(LARGE, 1);
 
         allocated = threads.getCurrentThreadAllocatedBytes() - allocated;
         assertTrue(laid.sizes().containsKey(LARGE));
@@ -150,7 +154,7 @@ class TerabyteTest {
         Manifest made = new SnapshotBuilder(
                         store,
                         new SnapshotReader(store, before, root),
-                        new DirectoryChanges(data, before.directories(), files),
+                        directoryChanges(data, before.directories(), files),
                         target(before),
                         root.resolve("scratch"),
                         SnapshotLimits.DEFAULT)

@@ -1,5 +1,7 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.storage.snapshot.SnapshotFixtures.directoryChanges;
+
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
@@ -93,7 +95,7 @@ final class UpdatedTable {
         newest = new SnapshotBuilder(
                         store,
                         new SnapshotReader(store, newest, root),
-                        new DirectoryChanges(root, List.of("base", "base/5"), List.of(change)),
+                        directoryChanges(root, List.of("base", "base/5"), List.of(change)),
                         new SnapshotBuilder.Target(2, end, end, clock, random.nextLong(), ManifestFormat.WITH_PATCHES),
                         root.resolve("scratch"),
                         limits)

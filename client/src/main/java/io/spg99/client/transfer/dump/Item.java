@@ -3,9 +3,6 @@ package io.spg99.client.transfer.dump;
 /** One part of an SQL script. */
 public sealed interface Item permits Statement, Item.Comment, Item.MetaCommand {
 
-    /** The line on which it begins, counted from 1. */
-    long line();
-
     /** A {@code --} comment between two statements. */
     record Comment(long line, String text) implements Item {}
 

@@ -52,10 +52,6 @@ public final class Export {
 
     private Export() {}
 
-    public static Result run(ClientPrograms programs, Endpoint branch, NewFile file, Progress progress) {
-        return run(programs, branch, branch.database(), file, progress);
-    }
-
     /** @param database the name of the branch's parent, which the dump's jobs get */
     public static Result run(
             ClientPrograms programs, Endpoint branch, String database, NewFile file, Progress progress) {

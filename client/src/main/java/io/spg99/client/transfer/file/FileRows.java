@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.client.transfer.Checksum;
 import io.spg99.client.transfer.RowCounts;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.dump.Statement;
@@ -77,6 +78,6 @@ final class FileRows {
                 Sql.list(target, ROOTS, row -> Map.entry(row.getString(1), row.getString(2)), tables.keySet())) {
             counts.merge(root.getValue(), tables.getOrDefault(root.getKey(), 0L), Long::sum);
         }
-        return Optional.of(new RowCounts(counts));
+        return Optional.of(new RowCounts(counts, Map.of(), Checksum.NONE));
     }
 }

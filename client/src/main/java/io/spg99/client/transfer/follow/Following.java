@@ -30,12 +30,10 @@ public final class Following {
         T run(Target target, Subscription subscription, Link link, Notes notes) throws SQLException;
     }
 
-    /** @param given replaces the connection string that the subscription has, for this command's own connections */
-    public Following(Platform platform, Optional<Endpoint> given, Progress progress) {
-        this(platform, given, System.getenv(), progress);
-    }
-
-    /** @param environment in which PostgreSQL's programs are found */
+    /**
+     * @param given replaces the connection string that the subscription has, for this command's own connections
+     * @param environment in which PostgreSQL's programs are found
+     */
     public Following(Platform platform, Optional<Endpoint> given, Map<String, String> environment, Progress progress) {
         this.environment = environment;
         this.platform = platform;

@@ -11,6 +11,7 @@ import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 
 /** Gives a database the jobs of pg_cron that its source has at the cutover, in the ways of the first copy. */
 final class JobRenewal {
@@ -34,9 +35,9 @@ final class JobRenewal {
                     1,
                     options.excludedSchemas(),
                     Sql.strings(
-                            link.source(),
-                            "SELECT extname FROM pg_extension WHERE extname <> ?",
-                            SourceJobs.EXTENSION));
+                            link.source(), "SELECT extname FROM pg_extension WHERE extname <> ?", SourceJobs.EXTENSION),
+                    true,
+                    Set.of());
             SourceJobs jobs = SourceJobs.of(link.source(), ofJobs)
                     .orElseThrow(
                             () -> new TransferFailure(

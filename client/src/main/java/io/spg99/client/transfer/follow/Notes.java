@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -30,17 +31,12 @@ record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspe
         suspensions = List.copyOf(suspensions);
     }
 
-    /** The notes of version 1, which has no baseline. */
-    Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspensions) {
-        this(excludedSchemas, schema, suspensions, Baseline.UNKNOWN);
-    }
-
     Notes with(Baseline other) {
         return new Notes(excludedSchemas, schema, suspensions, other);
     }
 
     ImportOptions options() {
-        return new ImportOptions(1, excludedSchemas, List.of());
+        return new ImportOptions(1, excludedSchemas, List.of(), true, Set.of());
     }
 
     String text() {

@@ -1,5 +1,7 @@
 package io.spg99.client.transfer.file;
 
+import static io.spg99.client.transfer.TransferFixtures.assumed;
+import static io.spg99.client.transfer.TransferFixtures.importOptions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.client.transfer.Difference;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.TargetFacts;
 import io.spg99.client.transfer.dump.DumpScript;
@@ -25,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ContentsTest {
 
-    private static final ImportOptions ALL = new ImportOptions(1, List.of(), List.of());
+    private static final ImportOptions ALL = importOptions(1, List.of(), List.of());
 
     private static DumpScript script(String text, ImportOptions options) throws IOException {
         return new DumpScript(
@@ -38,7 +41,7 @@ class ContentsTest {
     }
 
     private static String findings(String text, ImportOptions options) throws IOException {
-        return Contents.read(script(text, options), options).findings(TargetFacts.assumed()).stream()
+        return Contents.read(script(text, options), options).findings(assumed()).stream()
                 .map(Finding::line)
                 .collect(Collectors.joining("\n"));
     }
@@ -82,7 +85,7 @@ class ContentsTest {
             ALTER TABLE t ALTER COLUMN a SET (pg_attver=1, n=5) | ALTER TABLE t ALTER COLUMN a SET (n=5)
             """)
     void whatTheOwnerCannotRunIsRewritten(String text, String sent) throws IOException {
-        assertEquals(sent, Treatment.sql(statement(text), Roles.named(List.of("A", "postgres"))));
+        assertEquals(sent, Treatment.sql(statement(text), Roles.named(List.of("A", "postgres"), List.of())));
     }
 
     @Test
@@ -90,11 +93,13 @@ class ContentsTest {
         Contents german = Contents.read(script("CREATE DATABASE shop WITH LOCALE = 'de_DE.UTF-8';", ALL), ALL);
         Contents plain = Contents.read(script("CREATE DATABASE shop WITH LOCALE = 'C';", ALL), ALL);
 
-        assertEquals(List.of(), german.findings(TargetFacts.assumed("de-DE")));
-        assertEquals(List.of(), plain.findings(TargetFacts.assumed()));
+        assertEquals(List.of(), german.findings(TargetFacts.assumed("de-DE", PostgresVersions.BUNDLED)));
+        assertEquals(List.of(), plain.findings(assumed()));
         assertEquals(
                 "To keep the order, import with --locale C.UTF-8.",
-                plain.findings(TargetFacts.assumed("de-DE")).getFirst().advice());
+                plain.findings(TargetFacts.assumed("de-DE", PostgresVersions.BUNDLED))
+                        .getFirst()
+                        .advice());
     }
 
     @Test
@@ -181,7 +186,7 @@ class ContentsTest {
                 GRANT USAGE ON SCHEMA "My tools" TO inside;
                 -- Name: TABLE t; Type: ACL; Schema: public; Owner: a
                 GRANT SELECT ON TABLE public.t TO outside;
-                """, new ImportOptions(1, List.of("My tools", "typo"), List.of("pg_cron")));
+                """, importOptions(1, List.of("My tools", "typo"), List.of("pg_cron")));
 
         assertFalse(findings.contains("blocker"), findings);
         assertTrue(findings.contains("These roles are created: outside."), findings);
@@ -228,7 +233,7 @@ class ContentsTest {
                 CREATE EXTENSION IF NOT EXISTS safe WITH SCHEMA vault;
                 CREATE TABLE public.t (id int);
                 SET row_security = off;
-                """ + statements + ";", new ImportOptions(1, List.of("audit"), List.of("safe")));
+                """ + statements + ";", importOptions(1, List.of("audit"), List.of("safe")));
 
         String found =
                 findings.lines().filter(line -> line.contains("(object)")).collect(Collectors.joining("\n"));
@@ -294,8 +299,7 @@ class ContentsTest {
 
         assertEquals(
                 isRefused,
-                Contents.read(script, ALL).findings(TargetFacts.assumed()).stream()
-                        .anyMatch(Finding::blocks));
+                Contents.read(script, ALL).findings(assumed()).stream().anyMatch(Finding::blocks));
     }
 
     @Test

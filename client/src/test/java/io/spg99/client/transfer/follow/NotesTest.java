@@ -22,7 +22,8 @@ class NotesTest {
         Notes notes = new Notes(
                 List.of("two\nlines"),
                 new Schema(Map.of("table public.\"é\"", "0123456789abcdef")),
-                List.of(new Notes.Suspension("turn off", "turn on")));
+                List.of(new Notes.Suspension("turn off", "turn on")),
+                Baseline.UNKNOWN);
         assertEquals(GOLDEN, notes.text());
         assertEquals(notes, Notes.parse(GOLDEN));
     }

@@ -85,7 +85,13 @@ public final class Computes {
                         0,
                         Optional.empty(),
                         0,
-                        Optional.of(spec.tenant()))
+                        Optional.of(spec.tenant()),
+                        false,
+                        WriteLimits.NONE,
+                        Optional.empty(),
+                        List.of(),
+                        false,
+                        false)
                 .withLibraries(writer.flatMap(Child::libraries).orElseGet(spec.tunables()::libraries))
                 .withIsolation(!OutgoingConnections.areAllowed(spec));
     }

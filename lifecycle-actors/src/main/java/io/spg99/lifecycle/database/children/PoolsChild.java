@@ -162,12 +162,6 @@ public final class PoolsChild {
                         + " s. The database's last_error, which 'spg99 db show' prints, has the cause.");
     }
 
-    /** @deprecated use {@link #refuseAfterFailedWake(Existing, boolean)}, which does not depend on a message's words */
-    @Deprecated
-    public void refuseAfterFailedWake(Existing database) {
-        refuseAfterFailedWake(database, database.lastError().orElse("").contains(missingBuild(database)));
-    }
-
     /** Refuses the clients that wait now. Later clients try another wake. */
     public void refuseForLackOfRoom(Existing database, GenerationEvent.AwaitsRoom cause) {
         refuse(
@@ -195,14 +189,6 @@ public final class PoolsChild {
         String command =
                 MissingBuildException.command(actor.services().timelines().buildOf(database.made()));
         refuseUntilRepaired(database, missingBuild(database), "run '" + command + "'");
-    }
-
-    /** @deprecated use {@link #refuseWithoutBuild}, which does not depend on a message's words */
-    @Deprecated
-    public void refuseIfBuildIsMissing(Existing database, String failure) {
-        if (failure.contains(missingBuild(database))) {
-            refuseWithoutBuild(database);
-        }
     }
 
     private String missingBuild(Existing database) {

@@ -36,27 +36,6 @@ public record DatabaseContext(
         DatabaseProblems.Reporter problems,
         DatabaseLoads.Reporter loads) {
 
-    /** A released constructor. Health and the gauges show neither the problems nor the load of its actor. */
-    public DatabaseContext(
-            String id,
-            ActorContext<Command> context,
-            DatabaseTimers timers,
-            DatabaseLog log,
-            OpenRequests openRequests,
-            DatabaseServices services,
-            DatabaseTimings timings) {
-        this(
-                id,
-                context,
-                timers,
-                log,
-                openRequests,
-                services,
-                timings,
-                new DatabaseProblems().reporter(id),
-                new DatabaseLoads(services.clock()).reporter(id));
-    }
-
     public Instant now() {
         return services.clock().instant();
     }

@@ -193,18 +193,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
             Measures measures,
             Instant at,
             Optional<BroughtBack> broughtBack)
-            implements DatabaseEvent {
-
-        public TimelineBegun(
-                String timelineId,
-                int recovery,
-                Optional<Lsn> cut,
-                Optional<Instant> cutAt,
-                Measures measures,
-                Instant at) {
-            this(timelineId, recovery, cut, cutAt, measures, at, Optional.empty());
-        }
-    }
+            implements DatabaseEvent {}
 
     /**
      * The writer goes on serving while {@code timelineId} is sealed, except in a move. A move to another build has two
@@ -216,10 +205,6 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
             Instant at,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Trial> trial)
             implements DatabaseEvent {
-
-        public RestoreStarted(String timelineId, Copy from, Instant at) {
-            this(timelineId, from, at, Optional.empty());
-        }
 
         /** Returns the copy with its build. */
         public Copy wanted() {
@@ -240,12 +225,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record RestoreFailed(
             String reason,
             Instant at,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean cancelled) implements DatabaseEvent {
-
-        public RestoreFailed(String reason, Instant at) {
-            this(reason, at, false);
-        }
-    }
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean cancelled) implements DatabaseEvent {}
 
     /**
      * The database continues on a sealed timeline, which no Safekeeper has yet. No writer can add to the former one.

@@ -31,7 +31,16 @@ public record Measures(
         Optional<List<String>> subscriptions,
         Optional<Backdating> backdating) {
 
-    public static final Measures NONE = new Measures(Optional.empty(), Optional.empty(), Optional.empty());
+    public static final Measures NONE = new Measures(
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty());
 
     /**
      * The bytes that the newest snapshot needs.
@@ -65,43 +74,6 @@ public record Measures(
             Lsn snapshotEnd,
             long storedBytes,
             Optional<Instant> again) {}
-
-    public Measures(
-            Optional<Lsn> walEnd,
-            Optional<Lsn> snapshotEnd,
-            Optional<Long> storedBytes,
-            Optional<Live> live,
-            Optional<Archive> archive,
-            Optional<Trim> trim) {
-        this(walEnd, snapshotEnd, storedBytes, live, archive, trim, Optional.empty());
-    }
-
-    public Measures(
-            Optional<Lsn> walEnd,
-            Optional<Lsn> snapshotEnd,
-            Optional<Long> storedBytes,
-            Optional<Live> live,
-            Optional<Archive> archive,
-            Optional<Trim> trim,
-            Optional<List<SlotReport.Slot>> slots) {
-        this(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, Optional.empty());
-    }
-
-    public Measures(
-            Optional<Lsn> walEnd,
-            Optional<Lsn> snapshotEnd,
-            Optional<Long> storedBytes,
-            Optional<Live> live,
-            Optional<Archive> archive,
-            Optional<Trim> trim,
-            Optional<List<SlotReport.Slot>> slots,
-            Optional<List<String>> subscriptions) {
-        this(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, Optional.empty());
-    }
-
-    public Measures(Optional<Lsn> walEnd, Optional<Lsn> snapshotEnd, Optional<Long> storedBytes) {
-        this(walEnd, snapshotEnd, storedBytes, Optional.empty(), Optional.empty(), Optional.empty());
-    }
 
     /** What is not known here is as it was before. */
     public Measures or(Measures before) {

@@ -45,26 +45,4 @@ public record Replacement(
     public Replacement {
         preparedTransactions = List.copyOf(Objects.requireNonNullElse(preparedTransactions, List.of()));
     }
-
-    public Replacement(
-            Kind kind,
-            String databaseId,
-            String databaseName,
-            Optional<Instant> toTime,
-            Lsn toLsn,
-            List<String> preparedTransactions) {
-        this(kind, databaseId, databaseName, toTime, toLsn, preparedTransactions, Optional.empty());
-    }
-
-    /** It is no upgrade. */
-    public Replacement(
-            Kind kind,
-            String databaseId,
-            String databaseName,
-            Optional<Instant> toTime,
-            Lsn toLsn,
-            List<String> preparedTransactions,
-            Optional<BroughtBack> broughtBack) {
-        this(kind, databaseId, databaseName, toTime, toLsn, preparedTransactions, broughtBack, Optional.empty());
-    }
 }

@@ -400,7 +400,7 @@ public final class Archiving {
         }
         searches = 0;
         QuorumEvent.Advanced wal = new QuorumEvent.Advanced(
-                database.generation(), promises.history(), promises.end(), promises.sources(), true);
+                database.generation(), promises.history(), promises.end(), promises.sources(), true, false);
         storage.onEndFound(database, wal);
         Instant now = actor.now();
         offer(new Upload(database.made().timeline(), wal, now, Optional.of(now), NO_CALLER, promises.generation()));

@@ -29,13 +29,6 @@ public final class HistoryEventHandler {
     private final RestorePoints points;
     private final ScheduledPoints schedule;
 
-    /** @deprecated use the other constructor, which shares the checks with the part that starts them */
-    @Deprecated
-    public HistoryEventHandler(
-            DatabaseContext actor, Stopping stopping, Archiving archiving, Restoration restoration, Expiry expiry) {
-        this(actor, stopping, archiving, restoration, new TrialChecks(actor, restoration.storage()), expiry);
-    }
-
     public HistoryEventHandler(
             DatabaseContext actor,
             Stopping stopping,

@@ -383,7 +383,7 @@ public final class Restoration {
                     status.setRestoreTrouble(Optional.empty());
                     startQuiescing(state);
                 },
-                new RestoreStarted(move.timelineId(), move.wanted(), actor.now()));
+                new RestoreStarted(move.timelineId(), move.wanted(), actor.now(), Optional.empty()));
     }
 
     private void startQuiescing(Existing database) {
@@ -607,7 +607,7 @@ public final class Restoration {
         String step = stage == RestoreStage.TRYING ? " in its trial" : "";
         String reason =
                 "the " + describe(database) + " has failed" + step + ", and the database is unchanged: " + cause;
-        return giveUp(database, new RestoreFailed(reason, actor.now()));
+        return giveUp(database, new RestoreFailed(reason, actor.now(), false));
     }
 
     /** The restore or the move must be running. */

@@ -154,7 +154,13 @@ final class RestorePoints {
         }
 
         RestorePoint point = new RestorePoint(
-                create.name(), id.value(), create.from(), actor.now(), create.expiresAt(), Optional.empty());
+                create.name(),
+                id.value(),
+                create.from(),
+                actor.now(),
+                create.expiresAt(),
+                Optional.empty(),
+                Optional.empty());
         return Step.go(
                 "a restore point was requested",
                 state -> {

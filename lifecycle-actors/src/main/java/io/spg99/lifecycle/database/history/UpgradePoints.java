@@ -39,7 +39,13 @@ final class UpgradePoints {
                 Optional.empty(),
                 Optional.empty());
         return new RestorePoint(
-                name, SealPlans.id(UUID.randomUUID()).value(), last, now, Optional.empty(), Optional.empty());
+                name,
+                SealPlans.id(UUID.randomUUID()).value(),
+                last,
+                now,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     static boolean includes(Existing database, RestorePoint point) {

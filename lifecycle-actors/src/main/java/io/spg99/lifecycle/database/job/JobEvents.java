@@ -63,8 +63,8 @@ final class JobEvents {
             published.clear();
         }
         if (published.size() < MOST_IN_A_MINUTE && published.add(reason)) {
-            DatabaseChange change =
-                    new DatabaseChange(now, "job", spec.databaseId(), spec.tenant(), spec.name(), from, to, reason);
+            DatabaseChange change = new DatabaseChange(
+                    now, "job", spec.databaseId(), spec.tenant(), spec.name(), from, to, reason, Optional.empty());
             Outcome.attempt(() -> actor.services().catalog().announce(change));
         }
     }

@@ -15,10 +15,6 @@ public sealed interface Outcome<T> {
 
     record Failed<T>(String reason, Optional<Throwable> cause) implements Outcome<T> {
 
-        public Failed(String reason) {
-            this(reason, Optional.empty());
-        }
-
         public boolean isCausedBy(Class<? extends Throwable> type) {
             return cause.filter(type::isInstance).isPresent();
         }

@@ -10,16 +10,7 @@ public sealed interface SealResult {
 
     /** @param broughtBack empty if the new timeline differs only in its data */
     record Made(Sealed sealed, Optional<BroughtBack> broughtBack, List<String> missingLogins, boolean hasJobs)
-            implements SealResult {
-
-        public Made(Sealed sealed, Optional<BroughtBack> broughtBack, List<String> missingLogins) {
-            this(sealed, broughtBack, missingLogins, false);
-        }
-
-        public Made(Sealed sealed, Optional<BroughtBack> broughtBack) {
-            this(sealed, broughtBack, List.of());
-        }
-    }
+            implements SealResult {}
 
     /** No repetition can succeed. The reason is for the user. */
     record Refused(String reason) implements SealResult {}

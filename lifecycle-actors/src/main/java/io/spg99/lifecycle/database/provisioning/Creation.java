@@ -160,8 +160,8 @@ public final class Creation {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof Base base) {
             int recovery = actor.services().recovery();
             String id = base.timeline().timeline().value();
-            TimelineBegun begun =
-                    new TimelineBegun(id, recovery, Optional.empty(), Optional.empty(), Measures.NONE, now);
+            TimelineBegun begun = new TimelineBegun(
+                    id, recovery, Optional.empty(), Optional.empty(), Measures.NONE, now, Optional.empty());
             // On a platform that was never recovered, the base says all about the timeline.
             return new Step.Go(
                     "base image ready",

@@ -237,7 +237,8 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
         getContext()
                 .watchWith(
                         agent,
-                        new FromReplica(new ReplicaEvent.Failed(known.get().id(), "its agent or its node is gone")));
+                        new FromReplica(
+                                new ReplicaEvent.Failed(known.get().id(), "its agent or its node is gone", false)));
     }
 
     /** The time between two reports is metered like a writer's: a compute unit is a CPU of the profile. */

@@ -66,7 +66,7 @@ final class LoadWatch {
             int waited = samples.isEmpty() ? 0 : samples.getLast().waiting();
             for (long ago = Math.min(Math.round(elapsed), kept.toSeconds()) - 1; ago > 0; ago--) {
                 samples.addLast(new LoadSample(
-                        now.minusSeconds(ago), sample.cpus(), sample.memoryMb(), waited, sample.misses()));
+                        now.minusSeconds(ago), sample.cpus(), sample.memoryMb(), waited, sample.misses(), false));
             }
             samples.addLast(sample);
             made = Optional.of(sample);

@@ -34,7 +34,7 @@ public record Moving(
         };
         if (movesWriter && database.lifecycle() == Lifecycle.READY) {
             if (!hasOpenNode(database, move)) {
-                move.replyTo().tell(new Movable(actor.id(), move.generation(), true));
+                move.replyTo().tell(new Movable(actor.id(), move.generation(), true, false));
                 return;
             }
             request.renew(move, database.generation());

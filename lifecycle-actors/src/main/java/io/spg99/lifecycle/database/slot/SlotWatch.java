@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -81,7 +82,15 @@ record SlotWatch(
     private void announce(String from, String to, String reason) {
         context.getLog().info("database={}/{} slot {} -> {}, {}", spec.tenant(), spec.name(), from, to, reason);
         DatabaseChange change = new DatabaseChange(
-                services.clock().instant(), "slot", spec.databaseId(), spec.tenant(), spec.name(), from, to, reason);
+                services.clock().instant(),
+                "slot",
+                spec.databaseId(),
+                spec.tenant(),
+                spec.name(),
+                from,
+                to,
+                reason,
+                Optional.empty());
         context.pipeToSelf(
                 services.catalog().announce(change), (done, failure) -> new Announced(change, failure == null));
     }

@@ -116,7 +116,7 @@ public final class DatabaseStatus {
     }
 
     public DatabaseReply accepted(Existing database) {
-        return new DatabaseReply.Accepted(view(database), sequenceNumber());
+        return new DatabaseReply.Accepted(view(database), sequenceNumber(), Optional.empty());
     }
 
     /** Returns the reply to a request for a branch, a restore or a move, with the record of that operation. */

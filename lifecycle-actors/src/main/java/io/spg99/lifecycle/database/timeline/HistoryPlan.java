@@ -70,12 +70,11 @@ public record HistoryPlan(Existing database, Measures known) {
         return database.timelines().abandoned().stream().findFirst().map(TimelineId::new);
     }
 
-    /** Returns when the timeline of a failed restore, or else the oldest former timeline, is to be deleted. */
-    public Optional<Instant> formerDueAt() {
-        return formerDueAt(DeletionTime.BY_DATE, UnaryOperator.identity());
-    }
-
-    /** @param settled corrects a stored time that is in the future */
+    /**
+     * Returns when the timeline of a failed restore, or else the oldest former timeline, is to be deleted.
+     *
+     * @param settled corrects a stored time that is in the future
+     */
     public Optional<Instant> formerDueAt(DeletionTime time, UnaryOperator<Instant> settled) {
         if (abandoned().isPresent()) {
             return Optional.of(settled.apply(database.createdAt()));
@@ -164,7 +163,13 @@ public record HistoryPlan(Existing database, Measures known) {
         Optional<Instant> seal = database.timelines().unsealedPoint().map(RestorePoint::createdAt);
         DeletionTime time = DeletionTime.BY_DATE;
         Optional<Instant> scheduled = new PointPlan(database).times(time).min(Comparator.naturalOrder());
-        return Stream.of(deletionDueAt(time), formerDueAt(), trimDueAt(), firstPointExpiry(time), seal, scheduled)
+        return Stream.of(
+                        deletionDueAt(time),
+                        formerDueAt(DeletionTime.BY_DATE, UnaryOperator.identity()),
+                        trimDueAt(),
+                        firstPointExpiry(time),
+                        seal,
+                        scheduled)
                 .flatMap(Optional::stream)
                 .min(Comparator.naturalOrder());
     }

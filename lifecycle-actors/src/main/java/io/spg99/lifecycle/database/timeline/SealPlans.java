@@ -81,7 +81,8 @@ public final class SealPlans {
                         Lsn.ZERO,
                         SealRequest.Contents.UNCHANGED,
                         owner(database),
-                        Optional.of(trial.build()))
+                        Optional.of(trial.build()),
+                        Optional.empty())
                 .withLibraries(database.spec().tunables().libraries())
                 .asTrial(kind);
     }
@@ -104,7 +105,15 @@ public final class SealPlans {
     }
 
     public static Copy move(Existing database, GroupMove move) {
-        return new Copy(all(database), true, Optional.empty(), Optional.empty(), Optional.of(move));
+        return new Copy(
+                all(database),
+                true,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(move),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static Source all(Existing database) {
@@ -134,7 +143,8 @@ public final class SealPlans {
                                 ? SealRequest.Contents.MOVED
                                 : SealRequest.Contents.UNCHANGED,
                         owner(database),
-                        move.from().build())
+                        move.from().build(),
+                        Optional.empty())
                 .withLibraries(database.spec().tunables().libraries());
     }
 
@@ -209,7 +219,9 @@ public final class SealPlans {
                 database.name(),
                 sealed.lastCommitAt(),
                 sealed.cut(),
-                List.of());
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     public static Replacement upgraded(DatabaseSpec database, Sealed sealed, String restorePoint) {
@@ -238,6 +250,7 @@ public final class SealPlans {
                 from.flatMap(Source::at).or(sealed::lastCommitAt),
                 from.map(source -> source.lsnOf(sealed)).orElse(sealed.cut()),
                 made.broughtBack().map(BroughtBack::preparedTransactions).orElse(List.of()),
-                made.broughtBack());
+                made.broughtBack(),
+                Optional.empty());
     }
 }

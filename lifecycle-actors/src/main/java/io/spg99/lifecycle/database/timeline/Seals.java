@@ -106,7 +106,7 @@ public final class Seals {
                     .thenApply(after -> after.map(kept -> request.contents().isBranch() ? kept : withoutEnds(kept)))
                     .thenApply(after -> after.map(kept -> BroughtBack.missing(known, kept, actor.now())))
                     .thenApply(missing ->
-                            new SealResult.Made(made.sealed(), made.broughtBack(), missing.orElse(List.of())));
+                            new SealResult.Made(made.sealed(), made.broughtBack(), missing.orElse(List.of()), false));
         });
     }
 
@@ -182,7 +182,9 @@ public final class Seals {
                 sealed,
                 restores
                         ? BroughtBack.byRestore(known, after, prepared)
-                        : BroughtBack.of(known, after, prepared, actor.now()));
+                        : BroughtBack.of(known, after, prepared, actor.now()),
+                List.of(),
+                false);
     }
 
     /**

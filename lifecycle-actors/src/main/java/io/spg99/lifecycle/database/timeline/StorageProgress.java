@@ -16,7 +16,6 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
-import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
@@ -193,14 +192,6 @@ public final class StorageProgress {
                 .map(plan -> new PlannedGap(plan.gap(), actor.now().plus(PLAN_LIMIT)));
         computes.tellWriter(new GenerationCommand.SnapshotPublished(
                 snapshotEnd(database), Optional.of(progress.cost()), progress.plan()));
-    }
-
-    /** Does the same without a plan. */
-    @Deprecated
-    public void onProgress(Existing database, ReplayCost cost) {
-        onProgress(
-                database,
-                new PageserverReply.Progress(database.made().timeline().timeline(), cost));
     }
 
     /** Returns how many bytes of WAL the Pageserver lets pass before its next snapshot. */

@@ -56,11 +56,6 @@ public record Window(List<Span> spans, Instant earliest, Instant latest, Instant
         spans = List.copyOf(spans);
     }
 
-    /** Of commits whose times are right. */
-    public Window(List<Span> spans, Instant earliest, Instant latest) {
-        this(spans, earliest, latest, earliest);
-    }
-
     /** @param latest the archive has every commit that was acknowledged before this time */
     public static Window of(Existing database, Measures known, Instant now, Instant latest) {
         List<Span> spans = new ArrayList<>();

@@ -36,6 +36,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
@@ -384,7 +385,12 @@ public final class Boot {
             storage.onEndFound(
                     database,
                     new QuorumEvent.Advanced(
-                            prepared.generation(), prepared.history(), prepared.end(), prepared.sources(), true));
+                            prepared.generation(),
+                            prepared.history(),
+                            prepared.end(),
+                            prepared.sources(),
+                            true,
+                            false));
             kill(
                     "the database has started %d times since its last snapshot, and starts again after the next one: check the Pageserver and object storage"
                             .formatted(WalHistory.MAX_TERMS_WITHOUT_SNAPSHOT));
@@ -394,7 +400,8 @@ public final class Boot {
         if (!preparing.recovering()) {
             recover(prepared);
         }
-        become(new BootAttempt.Starting(prepared.generation(), actor.now()));
+        become(new BootAttempt.Starting(
+                prepared.generation(), actor.now(), Optional.empty(), false, OptionalInt.empty(), false));
         actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
         preparing.early().forEach(computes::redeliver);
     }

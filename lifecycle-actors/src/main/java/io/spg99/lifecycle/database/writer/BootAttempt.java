@@ -50,10 +50,6 @@ sealed interface BootAttempt {
             boolean open)
             implements BootAttempt {
 
-        Starting(int generation, Instant since) {
-            this(generation, since, Optional.empty(), false, OptionalInt.empty(), false);
-        }
-
         Starting accepts(WriterAddress writer) {
             return new Starting(generation, since, Optional.of(writer), following, configured, open);
         }

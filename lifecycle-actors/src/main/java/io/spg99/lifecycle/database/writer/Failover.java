@@ -13,7 +13,6 @@ import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.usage.ClientDemand;
-import io.spg99.storage.postgres.MissingBuildException;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -58,15 +57,6 @@ public final class Failover {
     public Step.Go onEndedWhileBooting(Existing database, GenerationEvent.Ended ended) {
         return stopping.cancelBootIfDeferred(database)
                 .orElseGet(() -> boot.failed(database, ended.reason(), state -> enterError(state, ended.lacksBuild())));
-    }
-
-    /** @deprecated use {@link #onEndedWhileBooting(Existing, GenerationEvent.Ended)} */
-    @Deprecated
-    public Step.Go onEndedWhileBooting(Existing database, String reason) {
-        String missing =
-                MissingBuildException.cause(actor.services().timelines().buildOf(database.made()));
-        return onEndedWhileBooting(
-                database, new GenerationEvent.Ended(database.generation(), false, reason, reason.contains(missing)));
     }
 
     private void enterError(Existing database, boolean lacksBuild) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.replica;
 
+import static io.spg99.lifecycle.database.DatabaseFixtures.advanced;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +11,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.PeerNodes;
 import io.spg99.compute.generation.Profile;
+import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.replica.Replica;
 import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.replica.ReplicaHost;
@@ -25,7 +27,6 @@ import io.spg99.lifecycle.database.ReplicaServices;
 import io.spg99.lifecycle.database.Samples;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
@@ -68,7 +69,13 @@ class ReplicasTest {
         }
 
         Agent report(Lsn received, Lsn replayed) {
-            begin.owner().tell(new ReplicaEvent.Replayed(id(), new WriterAddress("127.0.0.1", 1), received, replayed));
+            begin.owner()
+                    .tell(new ReplicaEvent.Replayed(
+                            id(),
+                            new WriterAddress("127.0.0.1", 1, null, false),
+                            received,
+                            replayed,
+                            Optional.empty()));
             return this;
         }
 
@@ -78,8 +85,8 @@ class ReplicasTest {
     }
 
     ReplicasTest() {
-        ReplicaPlacement placement =
-                new ReplicaPlacement(KIT.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty());
+        ReplicaPlacement placement = new ReplicaPlacement(
+                KIT.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty(), node -> Optional.empty());
         placement.setHosts(List.of(host.getRef()));
         Replicas.Services services = new Replicas.Services(
                 ReplicaServices.from(CONFIG, placement, new ReplicaMetrics(meters)),
@@ -114,7 +121,15 @@ class ReplicasTest {
                 Profile.L1,
                 OptionalInt.empty(),
                 0,
-                Optional.empty());
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                false,
+                WriteLimits.NONE,
+                Optional.empty(),
+                List.of(),
+                false,
+                false);
         return new Replicas.Facts(
                 most, IDLE_TIMEOUT, Optional.of(writer), Optional.of(quorum.getRef()), List.of(), Lsn.ZERO);
     }
@@ -123,12 +138,11 @@ class ReplicasTest {
         QuorumCommand.Confirm confirm = quorum.expectMessageClass(QuorumCommand.Confirm.class);
         int generation = confirm.generation();
         confirm.replyTo()
-                .tell(Optional.of(new QuorumEvent.Advanced(
-                        generation, WalHistory.of(generation, Lsn.ZERO), END, List.of(), false)));
+                .tell(Optional.of(advanced(generation, WalHistory.of(generation, Lsn.ZERO), END, List.of(), false)));
         Agent agent = new Agent(host.receiveMessage(), KIT.createTestProbe());
         agent.begin()
                 .owner()
-                .tell(new ReplicaEvent.Begun(agent.id(), agent.commands().getRef()));
+                .tell(new ReplicaEvent.Begun(agent.id(), agent.commands().getRef(), false));
         return agent;
     }
 
@@ -260,12 +274,12 @@ class ReplicasTest {
     @Test
     void givenStartsThatFail_whenTheSecondHasFailed_thenSessionsNoLongerWait() {
         Agent first = expectStart();
-        first.begin().owner().tell(new ReplicaEvent.Failed(first.id(), "the disk is full"));
+        first.begin().owner().tell(new ReplicaEvent.Failed(first.id(), "the disk is full", false));
         assertTrue(ask(1).starting());
 
         pass(3, () -> {}, 1);
         Agent second = expectStart();
-        second.begin().owner().tell(new ReplicaEvent.Failed(second.id(), "the disk is full"));
+        second.begin().owner().tell(new ReplicaEvent.Failed(second.id(), "the disk is full", false));
 
         assertEquals(ReplicaRoutes.NONE, ask(1));
         assertEquals(2, meters.get("spg99.replica.failures").counter().count());
@@ -284,7 +298,7 @@ class ReplicasTest {
     void givenStartsThatFailed_whenAReplicaServes_thenTheErrorEnds() {
         for (int failure = 0; failure < 2; failure++) {
             Agent agent = expectStart();
-            agent.begin().owner().tell(new ReplicaEvent.Failed(agent.id(), "the disk is full"));
+            agent.begin().owner().tell(new ReplicaEvent.Failed(agent.id(), "the disk is full", false));
             pass(10, () -> {}, 1);
         }
         assertEquals(

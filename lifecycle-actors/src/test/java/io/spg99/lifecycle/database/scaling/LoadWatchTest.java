@@ -11,6 +11,7 @@ import io.spg99.lifecycle.autoscale.Autoscaler;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.autoscale.Capacity;
 import io.spg99.lifecycle.autoscale.LoadSample;
+import io.spg99.lifecycle.database.DatabaseFixtures;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import java.time.Duration;
@@ -27,7 +28,7 @@ class LoadWatchTest {
 
     private void load(int second, long cpuMillis, int waiting) {
         watch.add(
-                new GenerationEvent.Load(2, Duration.ofMillis(cpuMillis), 1 << 20, 0, 0),
+                DatabaseFixtures.load(2, Duration.ofMillis(cpuMillis), 1 << 20, 0, 0),
                 waiting,
                 START.plusSeconds(second));
     }
@@ -106,7 +107,8 @@ class LoadWatchTest {
                 profile -> new Capacity(1, 1024),
                 Profile.L3,
                 watch.samples(),
-                START.plusSeconds(90));
+                START.plusSeconds(90),
+                true);
         assertEquals(Optional.of(Profile.L2), decision.profile(), decision::explanation);
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.timeline;
 
+import static io.spg99.lifecycle.database.event.EventFixtures.replacement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,11 +19,13 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** A database that was created at 9:00 and restored at 11:00, seen at 12:00. */
@@ -41,7 +44,7 @@ class WindowTest {
                 .with(new Measures.Live(10, 300))
                 .with(new Measures.Archive(END, NOW, 0, 0));
         Replacement restore =
-                new Replacement(Replacement.Kind.RESTORE, "db1", "app", Optional.empty(), FORMER_END, List.of());
+                replacement(Replacement.Kind.RESTORE, "db1", "app", Optional.empty(), FORMER_END, List.of());
         DatabaseState state = new DatabaseState.Absent();
         for (DatabaseEvent event : List.of(
                 new DatabaseCreated(Samples.spec("db1"), CREATED),
@@ -125,7 +128,9 @@ class WindowTest {
 
         assertEquals(Optional.of(1050L), plan.storedBytes());
         assertEquals(Optional.of(740L), plan.historyBytes());
-        assertEquals(Optional.of(RESTORED.plusSeconds(600)), plan.formerDueAt());
+        assertEquals(
+                Optional.of(RESTORED.plusSeconds(600)),
+                plan.formerDueAt(DeletionTime.BY_DATE, UnaryOperator.identity()));
         assertTrue(find(Duration.ZERO, Moment.at(FORMER_END)).isPresent());
     }
 }

@@ -8,6 +8,7 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.Profile;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.lifecycle.database.DatabaseFixtures;
 import io.spg99.lifecycle.database.MutableClock;
 import io.spg99.lifecycle.metrics.FakeMeterStore;
 import io.spg99.lifecycle.metrics.Figure;
@@ -34,7 +35,7 @@ class DatabaseMeterTest {
     private boolean load(int generation, long cpuMillis) {
         clock.advance(Duration.ofSeconds(1));
         return meter.load(
-                new GenerationEvent.Load(generation, Duration.ofMillis(cpuMillis), 1 << 20, 0, 0),
+                DatabaseFixtures.load(generation, Duration.ofMillis(cpuMillis), 1 << 20, 0, 0),
                 Profile.L1,
                 0,
                 Optional.of(5L),

@@ -109,7 +109,7 @@ final class LocalReplay {
                 .history();
         Optional<Manifest> made;
         try {
-            made = redo.advance(new RedoJob(base, timeline.image(), lineage.upTo(end), end, List.of()))
+            made = redo.advance(new RedoJob(base, timeline.image(), lineage.upTo(end), end, List.of(), false, false))
                     .newest();
         } catch (ReplicationException e) {
             throw new IOException("the bucket lacks WAL before LSN " + end, e);

@@ -55,13 +55,7 @@ public final class WalReceiver {
      * @param former   stores that had the same seat and may follow the same writer still
      * @param identity this Safekeeper's certificate, common name {@link TlsIdentity#SAFEKEEPER}
      */
-    public record Self(SafekeeperId id, List<SafekeeperId> former, TlsIdentity identity, SafekeeperGroup group) {
-
-        /** A Safekeeper of the first group. */
-        public Self(SafekeeperId id, List<SafekeeperId> former, TlsIdentity identity) {
-            this(id, former, identity, SafekeeperGroup.FIRST);
-        }
-    }
+    public record Self(SafekeeperId id, List<SafekeeperId> former, TlsIdentity identity, SafekeeperGroup group) {}
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 

@@ -57,22 +57,12 @@ public final class WalServer implements Closeable {
     /**
      * Listens on {@code host:port}; port 0 takes a free one.
      *
-     * @param socket    Unix socket to listen on as well, in a directory that nobody but this user may enter; not used if its
-     *                  path is too long for one
+     * @param socket Unix socket to listen on as well, in a directory that nobody but this user may enter; not used if
+     *     its path is too long for one
      * @param timelines finds what is served; called on the server's threads
-     * @throws IOException if the address cannot be bound or the certificates cannot be read
-     */
-    public static WalServer bind(
-            String host, int port, Optional<Path> socket, TlsIdentity identity, WalTimelines timelines)
-            throws IOException {
-        return bind(host, port, socket, identity, timelines, () -> true);
-    }
-
-    /**
-     * Like the other method.
-     *
      * @param admitsCompute whether a client may use the certificate {@link TlsIdentity#COMPUTE}, whose key every
      *     PostgreSQL server can read; must not block
+     * @throws IOException if the address cannot be bound or the certificates cannot be read
      */
     public static WalServer bind(
             String host,

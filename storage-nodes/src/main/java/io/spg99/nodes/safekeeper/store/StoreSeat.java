@@ -149,11 +149,6 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         return new SeatOf(MemberIdClaim.open(directory, group, seat, used, atOnce, System.nanoTime()));
     }
 
-    /** The same in the first group. */
-    public static SeatOf open(Path directory, SafekeeperId seat, boolean used, boolean atOnce) throws IOException {
-        return open(directory, SafekeeperGroup.FIRST, seat, used, atOnce);
-    }
-
     public static Behavior<StoreMessage> create(Home home) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new StoreSeat(context, timers, home)));
     }
@@ -181,7 +176,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                     });
                 }),
                 "listeners");
-        context.spawn(safekeepers.follow(), "safekeepers");
+        context.spawn(safekeepers.follow(reachable -> {}), "safekeepers");
         look();
         lookLater();
     }
@@ -362,7 +357,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         Refill.World world = new Refill.World(
                 () -> others,
                 this::votes,
-                base -> WalQuorum.create(base, safekeepers, settings()),
+                base -> WalQuorum.create(base, safekeepers, settings(), lags -> {}),
                 getContext().getSelf());
         getContext().spawn(Refill.create(world), "refill");
     }

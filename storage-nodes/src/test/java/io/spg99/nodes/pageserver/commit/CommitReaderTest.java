@@ -80,7 +80,7 @@ class CommitReaderTest {
 
     @Test
     void givenNoManifest_whenWalIsArchivedInPiecesAndGenerations_thenEachCompleteCommitIsListed() throws Exception {
-        assertEquals(new Commits(base.end(), Optional.empty(), List.of()), archiveAndRead());
+        assertEquals(new Commits(base.end(), Optional.empty(), List.of(), Optional.empty()), archiveAndRead());
         commits.drop("a", 10);
         Lsn second = commits.drop("b", 20);
 

@@ -10,6 +10,7 @@ import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.thread.Threads;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.SafekeeperGroup;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -51,10 +52,13 @@ class WalReceiverTest implements Threads {
         Path unused = Path.of("unused");
         receiver = new WalReceiver(
                 new WalReceiver.Self(
-                        SafekeeperId.ALL.getFirst(), List.of(), new TlsIdentity(unused, unused, unused, unused)),
+                        SafekeeperId.ALL.getFirst(),
+                        List.of(),
+                        new TlsIdentity(unused, unused, unused, unused),
+                        SafekeeperGroup.FIRST),
                 log,
                 2,
-                new WriterAddress("127.0.0.1", 1),
+                new WriterAddress("127.0.0.1", 1, null, false),
                 List.of(),
                 scripted(WalReceiver.Listener.class),
                 target -> scripted(ReplicationConnection.class),

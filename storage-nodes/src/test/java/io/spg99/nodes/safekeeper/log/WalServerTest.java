@@ -106,7 +106,7 @@ class WalServerTest {
     private byte[] fetch(TlsIdentity identity, TimelineId timeline, Lsn from, Lsn to) throws IOException {
         return fetch(
                 new WalFetch(timeline, identity, "test"),
-                new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port()),
+                new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port(), null),
                 from,
                 to);
     }
@@ -140,7 +140,7 @@ class WalServerTest {
     @Test
     void givenNoOlderNode_whenTheCertificateOfPostgresIsShown_thenItGetsNoWal() throws Exception {
         admitsCompute.set(false);
-        WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port());
+        WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port(), null);
 
         assertRefused(source, TlsIdentity.COMPUTE, "does not allow reading WAL");
         open(source, TlsIdentity.MEMBER).close();
@@ -254,8 +254,12 @@ class WalServerTest {
     void givenATimelineThatNobodyHasUsedYet_whenSomebodyReads_thenItIsOpenedForThem() throws Exception {
         TimelineId timeline = wal.base().timeline();
         Map<TimelineId, ServedTimeline> open = new ConcurrentHashMap<>();
-        try (WalServer sleepy =
-                WalServer.bind("127.0.0.1", 0, Optional.empty(), pki.issue(TlsIdentity.SAFEKEEPER), new WalTimelines() {
+        try (WalServer sleepy = WalServer.bind(
+                "127.0.0.1",
+                0,
+                Optional.empty(),
+                pki.issue(TlsIdentity.SAFEKEEPER),
+                new WalTimelines() {
                     @Override
                     public Optional<ServedTimeline> find(TimelineId id) {
                         return Optional.ofNullable(open.get(id));
@@ -267,10 +271,11 @@ class WalServerTest {
                                 .execute(() -> open.put(timeline, served));
                         return id.equals(timeline);
                     }
-                })) {
+                },
+                () -> true)) {
             byte[] bytes = fetch(
                     new WalFetch(timeline, pki.issue(TlsIdentity.SAFEKEEPER), "test"),
-                    new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", sleepy.port()),
+                    new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", sleepy.port(), null),
                     wal.start(),
                     wal.end());
 
@@ -344,7 +349,7 @@ class WalServerTest {
     }
 
     private static WalSource onPort(int port) {
-        return new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", port);
+        return new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", port, null);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.spg99.nodes.safekeeper.store;
 
 import io.spg99.nodes.safekeeper.serve.Sleepers;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.testing.rules.IdleActors;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ class StoreSeatTest {
         TestProbe<StoreMessage> peer = kit.createTestProbe(StoreMessage.class);
         TestProbe<String> node = kit.createTestProbe(String.class);
         ActorRef<StoreMessage> seat = kit.spawn(StoreSeat.create(new StoreSeat.Home(
-                StoreSeat.open(directory, SafekeeperId.ALL.getFirst(), true, false),
+                StoreSeat.open(directory, SafekeeperGroup.FIRST, SafekeeperId.ALL.getFirst(), true, false),
                 Map.of(),
                 new Sleepers(timeline -> Optional.empty()),
                 kit.system().ignoreRef(),

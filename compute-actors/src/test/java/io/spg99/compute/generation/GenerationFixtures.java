@@ -1,0 +1,48 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.limit.WriteLimits;
+import io.spg99.storage.safekeeper.TimelineBase;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Values for tests, with the usual defaults for what a test does not care about. */
+public final class GenerationFixtures {
+
+    private GenerationFixtures() {}
+
+    public static GenerationSpec generationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince) {
+        return new GenerationSpec(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                0,
+                Optional.empty(),
+                false,
+                WriteLimits.NONE,
+                Optional.empty(),
+                List.of(),
+                false,
+                false);
+    }
+}

@@ -13,6 +13,7 @@
 
   <modules>
     <module>test-rules</module>
+    <module>base</module>
     <module>postgres-runtime</module>
     <module>test-support</module>
     <module>storage-clients</module>
@@ -301,6 +302,11 @@
       <dependency>
         <groupId>io.spg99</groupId>
         <artifactId>test-rules</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>base</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -13,10 +13,14 @@
 
   <properties>
     <!-- The class path of every command. Each further jar makes the start slower. -->
-    <client.libraries>database-settings,jackson-core,snakeyaml,postgresql,zstd-jni</client.libraries>
+    <client.libraries>base,database-settings,jackson-core,snakeyaml,postgresql,zstd-jni</client.libraries>
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>database-settings</artifactId>

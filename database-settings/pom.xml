@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
       <artifactId>test-rules</artifactId>
       <scope>test</scope>
     </dependency>

@@ -13,6 +13,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>

@@ -13,6 +13,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>base</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
     </dependency>

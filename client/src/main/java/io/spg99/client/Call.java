@@ -1,7 +1,8 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Spelling;
+import io.spg99.base.time.Durations;
 import io.spg99.client.Command.Option;
-import io.spg99.settings.Durations;
 import java.io.Console;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Spelling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -5,7 +5,7 @@ import static io.spg99.client.DesiredState.line;
 import static io.spg99.client.DesiredState.text;
 import static io.spg99.client.DesiredState.wrong;
 
-import io.spg99.settings.Durations;
+import io.spg99.base.time.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.time.Durations;
 import io.spg99.client.EachLauncher.Launch;
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
@@ -7,7 +8,6 @@ import io.spg99.client.EachSessions.Seen;
 import io.spg99.client.each.ProgramInput;
 import io.spg99.client.each.UserProgram;
 import io.spg99.client.transfer.Progress;
-import io.spg99.settings.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

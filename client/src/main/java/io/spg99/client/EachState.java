@@ -1,12 +1,12 @@
 package io.spg99.client;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
 import io.spg99.client.transfer.TransferFailure;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -105,9 +105,7 @@ final class EachState implements Closeable {
             if (!Files.exists(path)) {
                 Files.createFile(
                         path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-                try (FileChannel directory = FileChannel.open(path.resolveSibling("."))) {
-                    directory.force(true);
-                }
+                DurableFiles.sync(path.resolveSibling("."));
             }
             return new RandomAccessFile(path.toFile(), "rw");
         } catch (IOException e) {

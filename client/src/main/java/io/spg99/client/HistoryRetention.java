@@ -1,7 +1,7 @@
 package io.spg99.client;
 
+import io.spg99.base.time.Durations;
 import io.spg99.settings.DatabaseSetting;
-import io.spg99.settings.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -1,6 +1,6 @@
 package io.spg99.client;
 
-import io.spg99.settings.Durations;
+import io.spg99.base.time.Durations;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;

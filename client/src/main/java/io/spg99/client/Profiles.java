@@ -1,12 +1,12 @@
 package io.spg99.client;
 
+import io.spg99.base.file.DurableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -88,20 +88,12 @@ record Profiles(Path directory) {
     /** @param person present if a sign-in has made the key */
     void save(String name, Server server, Optional<String> person) throws IOException {
         Path file = file(name);
-        Files.createDirectories(
-                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        // The file is written with its final mode and then renamed, so it is never incomplete or readable by others.
-        Path fresh = Files.createTempFile(
-                directory,
-                "new",
-                "",
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        DurableFiles.createPrivateDirectory(directory);
         Json json = Json.object().with("api_url", server.url()).with("api_key", server.key());
         person.ifPresent(who -> json.with(PERSON, who));
         server.apiCa().ifPresent(ca -> json.with("api_ca", ca.toString()));
         server.ca().ifPresent(ca -> json.with("gateway_ca", ca.toString()));
-        Files.writeString(fresh, json.pretty() + "\n");
-        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableFiles.writeShared(file, (json.pretty() + "\n").getBytes(StandardCharsets.UTF_8), "rw-------");
     }
 
     void remove(String name) throws IOException {

@@ -1,9 +1,10 @@
 package io.spg99.client;
 
+import io.spg99.base.file.DurableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -116,8 +117,7 @@ final class RotateCommands {
 
     /** Running clients may be reading the file, so it is replaced in one step. */
     private static void save(Path file, String text) throws IOException {
-        Path written = Files.writeString(file.resolveSibling(file.getFileName() + ".new"), text);
-        Files.move(written, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableFiles.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Repeats the request until no node is waited for. The server continues where it stopped. */

@@ -1,6 +1,6 @@
 package io.spg99.client;
 
-import io.spg99.settings.Durations;
+import io.spg99.base.time.Durations;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

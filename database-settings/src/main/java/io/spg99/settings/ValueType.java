@@ -1,5 +1,6 @@
 package io.spg99.settings;
 
+import io.spg99.base.time.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;

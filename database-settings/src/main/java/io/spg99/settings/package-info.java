@@ -1,4 +1,4 @@
-/** A database's settings, its owner's rights, and other rules that the server and the client share. They use only the JDK. */
+/** A database's settings, its owner's rights, and other rules that the server and the client share. They use only the JDK and the module base. */
 @NullMarked
 package io.spg99.settings;
 

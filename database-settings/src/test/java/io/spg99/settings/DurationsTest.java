@@ -3,6 +3,7 @@ package io.spg99.settings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.time.Durations;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

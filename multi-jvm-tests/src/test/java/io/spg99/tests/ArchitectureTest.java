@@ -56,13 +56,17 @@ class ArchitectureTest {
         }
     }
 
+    /** Every module may use this one. */
+    private static final MavenModule BASE = new MavenModule("base", "base..", "");
+
     private static final String STORAGE = "postgres-runtime storage-clients storage-snapshots";
     private static final String ACTORS_AND_BELOW =
             STORAGE + " compute-actors pg-wire gateway-actors database-settings lifecycle-actors";
     private static final String SERVERS = ACTORS_AND_BELOW + " storage-nodes control-api";
-    private static final String NODE = SERVERS + " operations cluster-config";
+    private static final String NODE = SERVERS + " base operations cluster-config";
 
     private static final List<MavenModule> MODULES = List.of(
+            BASE,
             new MavenModule(
                     "postgres-runtime",
                     "storage.postgres storage.wal storage.file storage.socket storage.thread storage.tls storage.machine"
@@ -117,7 +121,7 @@ class ArchitectureTest {
     static void modules_use_only_the_modules_that_they_may(JavaClasses all) {
         for (MavenModule module : MODULES) {
             String[] forbidden = MODULES.stream()
-                    .filter(other -> !other.equals(module) && !module.uses().contains(other.name()))
+                    .filter(other -> !other.equals(module) && !other.equals(BASE) && !module.uses().contains(other.name()))
                     .flatMap(other -> other.packages().stream())
                     .toArray(String[]::new);
             noClasses()

@@ -1,11 +1,11 @@
 package io.spg99.cluster.cli;
 
+import io.spg99.base.time.Durations;
 import io.spg99.cluster.recovery.BackupCopy;
 import io.spg99.cluster.recovery.Site;
 import io.spg99.cluster.site.CopyTarget;
 import io.spg99.cluster.site.RecoverySite;
 import io.spg99.compute.log.ShownText;
-import io.spg99.settings.Durations;
 import io.spg99.storage.backup.CopyPass;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,10 +1,8 @@
 package io.spg99.cluster.cli;
 
-import io.spg99.cluster.input.Spelling;
+import io.spg99.base.text.Spelling;
 import io.spg99.compute.log.ShownText;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.IParameterExceptionHandler;
@@ -14,9 +12,6 @@ import picocli.CommandLine.ParameterException;
 
 /** Reports an invalid command line in one line, as the client does, and suggests the nearest name for a typo. */
 final class InvalidCalls implements IParameterExceptionHandler {
-
-    /** Two swapped letters count as two edits. */
-    private static final int MAX_EDITS = 2;
 
     @Override
     public int handleParseException(ParameterException invalid, String[] arguments) {
@@ -44,13 +39,13 @@ final class InvalidCalls implements IParameterExceptionHandler {
             Stream<String> known =
                     spec.options().stream().filter(option -> !option.hidden()).map(OptionSpec::longestName);
             String advice =
-                    nearest(name, known).map("did you mean %s?"::formatted).orElse(help);
+                    Spelling.nearest(name, known).map("did you mean %s?"::formatted).orElse(help);
             return "'%s' has no option %s; %s".formatted(spec.qualifiedName(), name, advice);
         }
         if (spec.subcommands().isEmpty()) {
             return "unexpected argument '%s'; %s".formatted(word, help);
         }
-        String advice = nearest(word, subcommands(spec).stream())
+        String advice = Spelling.nearest(word, subcommands(spec).stream())
                 .map(meant -> "did you mean '%s %s'?".formatted(spec.qualifiedName(), meant))
                 .orElse(help);
         return "unknown command '%s'; %s".formatted(word, advice);
@@ -62,11 +57,5 @@ final class InvalidCalls implements IParameterExceptionHandler {
                 .filter(subcommand -> !subcommand.usageMessage().hidden())
                 .map(CommandSpec::name)
                 .toList();
-    }
-
-    private static Optional<String> nearest(String typed, Stream<String> known) {
-        return known.filter(name ->
-                        Spelling.distance(typed, name) <= MAX_EDITS || (typed.length() > 3 && name.startsWith(typed)))
-                .min(Comparator.comparingInt(name -> Spelling.distance(typed, name)));
     }
 }

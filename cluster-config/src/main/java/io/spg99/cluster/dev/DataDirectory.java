@@ -3,7 +3,7 @@ package io.spg99.cluster.dev;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.files.KeyPaths;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.health.Disks;

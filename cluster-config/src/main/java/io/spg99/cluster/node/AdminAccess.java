@@ -1,6 +1,6 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.NodeSecret;

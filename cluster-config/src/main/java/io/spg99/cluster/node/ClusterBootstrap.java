@@ -1,6 +1,6 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.node.Beginning.Answer;
 import io.spg99.cluster.node.Beginning.Question;
 import io.spg99.storage.thread.Blocking;

@@ -1,6 +1,6 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.input.UserError;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -2,7 +2,7 @@ package io.spg99.cluster.node;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.health.Disks;
 import io.spg99.cluster.input.UserError;

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
-import io.spg99.cluster.input.Spelling;
+import io.spg99.base.text.Spelling;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;

@@ -2,7 +2,7 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.spg99.cluster.input.Spelling;
+import io.spg99.base.text.Spelling;
 import io.spg99.cluster.input.UserError;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package io.spg99.compute.image;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.file.Prepared;
 import io.spg99.storage.object.ObjectStore;
@@ -36,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executors;
@@ -556,9 +555,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         Path directory = Objects.requireNonNull(prepared.getParent());
         try {
             Files.createDirectories(directory);
-            Path aside = directory.resolve("." + UUID.randomUUID());
-            DurableFiles.write(aside, ByteBuffer.wrap(Files.readAllBytes(archive)));
-            Files.move(aside, prepared, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.writeShared(prepared, Files.readAllBytes(archive), "rw-r--r--");
         } catch (IOException e) {
             LOG.debug("the next platform makes the image for itself: file={}", prepared, e);
         }

@@ -1,12 +1,11 @@
 package io.spg99.compute.image;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.PostgresBinaries;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
 /**
@@ -34,14 +33,7 @@ final class Extension {
     static void install(PostgresBinaries binaries) throws IOException {
         Path directory = binaries.extensions();
         for (String name : FILES) {
-            Path aside = Files.createTempFile(directory, "." + name, "");
-            try {
-                Files.writeString(aside, content(name));
-                Files.setPosixFilePermissions(aside, PosixFilePermissions.fromString("rw-r--r--"));
-                Files.move(aside, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-            } finally {
-                Files.deleteIfExists(aside);
-            }
+            DurableFiles.writeShared(directory.resolve(name), content(name).getBytes(StandardCharsets.UTF_8), "rw-r--r--");
         }
     }
 }

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Grant;
 import io.spg99.lifecycle.catalog.Permission;
@@ -10,7 +11,6 @@ import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.SqlAccess;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.signin.ProviderSettings;
-import io.spg99.settings.Durations;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Grant;
@@ -12,7 +13,6 @@ import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Rights;
 import io.spg99.lifecycle.signin.ProviderSettings;
 import io.spg99.lifecycle.signin.WideGrants;
-import io.spg99.settings.Durations;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.model.Durations;
+import io.spg99.base.time.Durations;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -96,6 +96,6 @@ final class Times {
     }
 
     private static Optional<Duration> duration(String words) {
-        return Durations.parse(words.replaceFirst("^an? ", "1 "));
+        return Durations.parseWithUnit(words.replaceFirst("^an? ", "1 "));
     }
 }

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
+import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.model.Tunables;
-import io.spg99.settings.Durations;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

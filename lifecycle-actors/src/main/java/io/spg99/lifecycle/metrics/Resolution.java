@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.metrics;
 
-import io.spg99.lifecycle.model.Durations;
+import io.spg99.base.time.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +40,7 @@ public record Resolution(Duration range, Duration step, Duration source) {
 
     /** Returns nothing if the text is not a valid range. */
     public static Optional<Resolution> parse(String text) {
-        return Durations.parse(text)
+        return Durations.parseWithUnit(text)
                 .filter(range -> range.compareTo(SHORTEST) >= 0 && range.compareTo(LONGEST) <= 0)
                 .filter(range -> range.toSecondsPart() == 0 && range.toNanosPart() == 0)
                 .map(Resolution::of);

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.model;
 
+import io.spg99.base.time.Durations;
 import io.spg99.settings.DatabaseSetting;
-import io.spg99.settings.Durations;
 import io.spg99.settings.ValueType;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.model;
 
+import io.spg99.base.time.Durations;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.settings.DatabaseSetting;
-import io.spg99.settings.Durations;
 import io.spg99.settings.ValueType;
 import java.time.Duration;
 import java.time.Instant;

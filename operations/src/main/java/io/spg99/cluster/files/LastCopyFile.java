@@ -1,11 +1,10 @@
 package io.spg99.cluster.files;
 
+import io.spg99.base.file.DurableFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
@@ -27,10 +26,8 @@ public final class LastCopyFile {
             return false;
         }
         Path file = data.resolve(NAME);
-        io.spg99.storage.file.DurableFiles.replace(
-                file, ByteBuffer.wrap((moment + "\n").getBytes(StandardCharsets.US_ASCII)));
         // The command may run as root, with any umask.
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        DurableFiles.writeShared(file, (moment + "\n").getBytes(StandardCharsets.US_ASCII), "rw-r--r--");
         return true;
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.cluster.files;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.input.UserError;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

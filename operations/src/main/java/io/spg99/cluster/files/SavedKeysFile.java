@@ -1,12 +1,11 @@
 package io.spg99.cluster.files;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.encryption.BucketKeys;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
@@ -56,9 +55,7 @@ public final class SavedKeysFile {
     }
 
     static void write(Path file, List<String> fingerprints) throws IOException {
-        io.spg99.storage.file.DurableFiles.replace(
-                file, ByteBuffer.wrap((String.join("\n", fingerprints) + "\n").getBytes(StandardCharsets.US_ASCII)));
         // The command may run as root, with any umask.
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        DurableFiles.writeShared(file, (String.join("\n", fingerprints) + "\n").getBytes(StandardCharsets.US_ASCII), "rw-r--r--");
     }
 }

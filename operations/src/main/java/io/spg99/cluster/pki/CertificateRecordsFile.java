@@ -2,7 +2,7 @@ package io.spg99.cluster.pki;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.tls.FollowedFiles;
 import io.spg99.storage.tls.RevokedSerials;
 import java.io.IOException;

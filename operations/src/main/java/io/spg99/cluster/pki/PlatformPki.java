@@ -1,6 +1,6 @@
 package io.spg99.cluster.pki;
 
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.tls.FollowedFiles;
 import io.spg99.storage.tls.IdentityKeys;
 import io.spg99.storage.tls.TlsIdentity;

@@ -1,20 +1,18 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.files.SavedKeysFile;
 import io.spg99.cluster.input.TextFile;
 import io.spg99.cluster.input.UserError;
 import io.spg99.storage.encryption.BucketKeyException;
 import io.spg99.storage.encryption.BucketKeys;
-import io.spg99.storage.file.DurableFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
@@ -49,10 +47,7 @@ public final class KeyBackup {
         // The user may have taken a long time to type.
         requireFree(target, replace);
         try {
-            DurableFiles.replace(
-                    target,
-                    ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII)),
-                    PosixFilePermissions.fromString("rw-------"));
+            DurableFiles.writePrivate(target, text.getBytes(StandardCharsets.US_ASCII));
         } catch (AccessDeniedException | NoSuchFileException e) {
             throw new UserError("cannot write %s: its directory must exist and be writable".formatted(target));
         }

@@ -1,7 +1,7 @@
 package io.spg99.cluster.recovery;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.files.KeyPaths;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.CaFiles;

@@ -1,6 +1,6 @@
 package io.spg99.cluster.rotation;
 
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.files.KeyPaths;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.storage.wal.TimelineId;

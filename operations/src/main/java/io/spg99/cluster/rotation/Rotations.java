@@ -1,6 +1,6 @@
 package io.spg99.cluster.rotation;
 
-import io.spg99.cluster.files.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.CaFiles;
 import io.spg99.lifecycle.catalog.PlatformKeyRows;

@@ -1,13 +1,12 @@
 package io.spg99.storage.postgres;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.Digests;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
@@ -52,10 +51,7 @@ public final class NativeLibrary {
         Path library = directory.toAbsolutePath().resolve(name + "-" + digest(content) + ".so");
         if (!Files.exists(library)) {
             FileTree.makeParentOpen(library);
-            Path aside = Files.createTempFile(library.getParent(), "." + name, ".so");
-            Files.write(aside, content);
-            Files.setPosixFilePermissions(aside, PosixFilePermissions.fromString("rwxr-xr-x"));
-            Files.move(aside, library, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.writeShared(library, content, "rwxr-xr-x");
         }
         return library;
     }

@@ -1,6 +1,6 @@
 package io.spg99.storage.encryption;
 
-import io.spg99.storage.file.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +8,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -84,7 +83,7 @@ public final class BucketKeyFile implements KeySource {
         } finally {
             Files.delete(draft);
         }
-        DurableFiles.syncDirectory(directoryOf(file));
+        DurableFiles.sync(directoryOf(file));
     }
 
     /** Keeps the owner, the group and the permissions, so that a node can still read what root has changed. */
@@ -97,11 +96,10 @@ public final class BucketKeyFile implements KeySource {
             view.setOwner(before.owner());
             view.setGroup(before.group());
             view.setPermissions(before.permissions());
-            Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.rename(draft, target);
         } finally {
             Files.deleteIfExists(draft);
         }
-        DurableFiles.syncDirectory(directoryOf(target));
     }
 
     /** A temporary file has the mode 0600 from its creation on. */

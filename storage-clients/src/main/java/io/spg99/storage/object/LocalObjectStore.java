@@ -1,6 +1,6 @@
 package io.spg99.storage.object;
 
-import io.spg99.storage.file.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
@@ -164,7 +164,7 @@ public final class LocalObjectStore implements ObjectStore {
                 }
                 boolean created = replaces || link(target, file);
                 // Also when somebody else was first: what we say exists must be durable.
-                DurableFiles.syncDirectory(directory);
+                DurableFiles.sync(directory);
                 return created;
             } catch (NoSuchFileException | FileAlreadyExistsException e) {
                 // The second one is for a directory that another caller made and that is gone again.
@@ -352,7 +352,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     private static void syncUnlessRemoved(Path directory) throws IOException {
         try {
-            DurableFiles.syncDirectory(directory);
+            DurableFiles.sync(directory);
         } catch (NoSuchFileException e) {
             // Another caller has deleted its last object, and synced it before it removed it.
         }

@@ -1,8 +1,8 @@
 package io.spg99.nodes.safekeeper;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.nodes.safekeeper.log.FileWalDisk;
 import io.spg99.nodes.safekeeper.log.SpareSegments;
-import io.spg99.storage.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.TimelineId;
 import java.io.Closeable;

@@ -1,8 +1,8 @@
 package io.spg99.client.transfer.export;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.client.transfer.TransferFailure;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -56,7 +56,7 @@ public final class NewFile implements AutoCloseable {
 
     /** Gives the file its name, and returns its size. */
     public long commit() throws IOException {
-        sync(partial);
+        DurableFiles.sync(partial);
         try {
             if (replace) {
                 Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
@@ -66,14 +66,8 @@ public final class NewFile implements AutoCloseable {
         } catch (FileAlreadyExistsException e) {
             throw exists(target);
         }
-        sync(directory);
+        DurableFiles.sync(directory);
         return Files.size(target);
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path)) {
-            channel.force(true);
-        }
     }
 
     @Override

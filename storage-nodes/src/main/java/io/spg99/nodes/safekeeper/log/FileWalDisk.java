@@ -1,6 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
-import io.spg99.storage.file.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.safekeeper.WalSegmentName;
 import java.io.EOFException;
@@ -100,7 +100,7 @@ public final class FileWalDisk implements WalDisk {
             return;
         }
         if (Files.deleteIfExists(directory.resolve(CONTROL))) {
-            DurableFiles.syncDirectory(directory);
+            DurableFiles.sync(directory);
         }
         for (Path file : FileTree.children(directory)) {
             Files.deleteIfExists(file);
@@ -108,7 +108,7 @@ public final class FileWalDisk implements WalDisk {
         Files.deleteIfExists(directory);
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null) {
-            DurableFiles.syncDirectory(parent);
+            DurableFiles.sync(parent);
         }
     }
 
@@ -127,7 +127,7 @@ public final class FileWalDisk implements WalDisk {
 
     @Override
     public void writeControl(byte[] content) throws IOException {
-        DurableFiles.replace(directory.resolve(CONTROL), ByteBuffer.wrap(content));
+        DurableFiles.write(directory.resolve(CONTROL), content);
     }
 
     @Override
@@ -208,7 +208,7 @@ public final class FileWalDisk implements WalDisk {
         }
         Files.move(smaller, file, StandardCopyOption.ATOMIC_MOVE);
         // What is written to it from now on is in another file than before.
-        DurableFiles.syncDirectory(directory);
+        DurableFiles.sync(directory);
     }
 
     /** The rest of the new file is a hole. */
@@ -281,7 +281,7 @@ public final class FileWalDisk implements WalDisk {
             syncIfChanged(channel);
         }
         if (namesChanged) {
-            DurableFiles.syncDirectory(directory);
+            DurableFiles.sync(directory);
             namesChanged = false;
         }
     }

@@ -1,6 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
-import io.spg99.storage.file.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.thread.Lull;
 import java.io.Closeable;
@@ -153,7 +153,7 @@ public final class SpareSegments implements Closeable {
             throw e;
         }
         Files.move(temporary, spare, StandardCopyOption.ATOMIC_MOVE);
-        DurableFiles.syncDirectory(directory);
+        DurableFiles.sync(directory);
     }
 
     static void writeZeros(FileChannel channel, int from, int to) throws IOException {

@@ -3,10 +3,9 @@ package io.spg99.nodes.safekeeper.store;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.storage.file.DurableFiles;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,8 +87,7 @@ public final class StoreFile {
     }
 
     static void write(Path directory, Content content) throws IOException {
-        DurableFiles.replace(
-                directory.resolve(NAME), ByteBuffer.wrap(encode(content).getBytes(StandardCharsets.UTF_8)));
+        DurableFiles.write(directory.resolve(NAME), encode(content).getBytes(StandardCharsets.UTF_8));
     }
 
     static String encode(Content content) throws IOException {

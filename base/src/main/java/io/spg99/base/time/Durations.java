@@ -1,4 +1,4 @@
-package io.spg99.settings;
+package io.spg99.base.time;
 
 import java.time.Duration;
 import java.time.format.DateTimeParseException;

@@ -1,12 +1,12 @@
-package io.spg99.client;
+package io.spg99.base.text;
 
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the command or option that a mistyped word was meant to be. */
-final class Spelling {
+/** Finds the command, option or setting that a mistyped word was meant to be. */
+public final class Spelling {
 
     /** No command or option is this long, and the comparison takes quadratic time and memory. */
     private static final int MAX_LENGTH = 40;
@@ -14,7 +14,7 @@ final class Spelling {
     private Spelling() {}
 
     /** Returns the known word that is nearest to {@code typed}, or nothing if none is near. */
-    static Optional<String> nearest(String typed, Stream<String> known) {
+    public static Optional<String> nearest(String typed, Stream<String> known) {
         String word = bare(typed);
         if (word.length() > MAX_LENGTH) {
             return Optional.empty();
@@ -30,7 +30,7 @@ final class Spelling {
     }
 
     /** Counts insertions, deletions, substitutions and swaps of two adjacent letters. */
-    private static int distance(String one, String other) {
+    public static int distance(String one, String other) {
         int[][] edits = new int[one.length() + 1][other.length() + 1];
         for (int i = 0; i <= one.length(); i++) {
             for (int j = 0; j <= other.length(); j++) {

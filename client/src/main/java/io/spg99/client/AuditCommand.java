@@ -80,7 +80,7 @@ final class AuditCommand {
         String path = pathOf(call.argumentOrTenant().orElse(""));
         for (String name : List.of("since", "until")) {
             String time = call.value("--" + name)
-                    .map(text -> Times.past("--" + name, text))
+                    .map(text -> TimeOptions.past("--" + name, text))
                     .orElse("");
             path = Api.query(path, name, time);
         }

@@ -43,7 +43,7 @@ final class Events {
         boolean following = call.has("--follow");
         String since = call.value("--since")
                 .or(() -> following ? Optional.empty() : Optional.of(DEFAULT_SINCE))
-                .map(text -> Times.past("--since", text))
+                .map(text -> TimeOptions.past("--since", text))
                 .orElse("");
         Optional<String> wanted = call.argumentOrTenant();
         Optional<Integer> limit = limit(call);

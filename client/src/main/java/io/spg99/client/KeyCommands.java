@@ -83,7 +83,7 @@ final class KeyCommands {
             body.with("tenant", parent.tenant()).with("database", parent.database());
         });
         call.value("--can").ifPresent(words -> body.with("permissions", permissions(words, call.has("--tenant"))));
-        call.value("--expires").ifPresent(text -> body.with("expires_at", Times.future("--expires", text)));
+        call.value("--expires").ifPresent(text -> body.with("expires_at", TimeOptions.future("--expires", text)));
         call.value("--sql").ifPresent(access -> body.with("sql", access.strip()));
         if (call.has("--lasting")) {
             body.with("lasting", true);

@@ -57,13 +57,13 @@ final class LoginsCommand {
     }
 
     private static boolean endsSooner(Json login, String asked) {
-        Instant wanted = Times.from(Instant.parse(login.text("created_at"))).after(EXPIRES, asked);
+        Instant wanted = TimeOptions.from(Instant.parse(login.text("created_at"))).after(EXPIRES, asked);
         return Instant.parse(login.text("expires_at")).plus(TOLERANCE).isBefore(wanted);
     }
 
     /** The server adds a duration to its own clock. Any other text is a time in this machine's zone, or is refused here. */
     private static String lifetime(String text) {
-        String time = Times.future(EXPIRES, text);
+        String time = TimeOptions.future(EXPIRES, text);
         return Durations.parse(text).isPresent() ? text : time;
     }
 

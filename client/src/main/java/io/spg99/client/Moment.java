@@ -25,15 +25,15 @@ record Moment(String value) {
 
     static Moment of(Call call, String option) {
         return call.value(option)
-                .map(text -> parse(option, text, Times.from(call.api().now().truncatedTo(ChronoUnit.MILLIS))))
+                .map(text -> parse(option, text, TimeOptions.from(call.api().now().truncatedTo(ChronoUnit.MILLIS))))
                 .orElse(NOW);
     }
 
-    static Moment parse(String text, Times times) {
+    static Moment parse(String text, TimeOptions times) {
         return parse("--at", text, times);
     }
 
-    private static Moment parse(String option, String text, Times times) {
+    private static Moment parse(String option, String text, TimeOptions times) {
         String word = text.strip();
         if (word.equalsIgnoreCase(NOW.value)) {
             return NOW;
@@ -51,7 +51,7 @@ record Moment(String value) {
                 .map(Moment::new)
                 .orElseThrow(() -> Failure.wrongCall(
                         "%s %s: %s, how long ago like '10 minutes ago', an LSN like 0/1A2B3C8, a restore point, or now"
-                                .formatted(option, text, Times.RULE)));
+                                .formatted(option, text, TimeOptions.RULE)));
     }
 
     /** Returns the time that the server has taken for {@code now}, or else this moment. */

@@ -186,7 +186,7 @@ final class MonitoringCommands {
                     path,
                     name,
                     call.value("--" + name)
-                            .map(text -> Times.past("--" + name, text))
+                            .map(text -> TimeOptions.past("--" + name, text))
                             .orElse(""));
         }
         Optional<Integer> limit = call.limit(MOST_STATEMENTS);
@@ -236,7 +236,7 @@ final class MonitoringCommands {
     }
 
     private static void logs(Call call) {
-        String since = Times.past("--since", call.value("--since").orElse(DEFAULT_SINCE));
+        String since = TimeOptions.past("--since", call.value("--since").orElse(DEFAULT_SINCE));
         String search = call.value("--grep").orElse("");
         String path = call.database().path() + "/logs";
         Output output = call.output();

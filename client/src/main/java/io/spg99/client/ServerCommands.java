@@ -133,8 +133,8 @@ final class ServerCommands {
 
     private static void usage(Call call) {
         String from =
-                call.value("--from").map(text -> Times.past("--from", text)).orElse("");
-        String to = call.value("--to").map(text -> Times.past("--to", text)).orElse("");
+                call.value("--from").map(text -> TimeOptions.past("--from", text)).orElse("");
+        String to = call.value("--to").map(text -> TimeOptions.past("--to", text)).orElse("");
         Optional<String> tenant = call.argumentOrTenant();
         if (tenant.filter(String::isBlank).isPresent()) {
             throw Failure.wrongCall("the tenant's name is empty: leave it out for the usage of all tenants");

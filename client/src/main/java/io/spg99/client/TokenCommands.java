@@ -25,7 +25,7 @@ final class TokenCommands {
                 .ifPresent(words -> body.with(
                         "roles",
                         Json.list(Stream.of(words.split("[, ]+")).map(Json::of).toList())));
-        call.value("--valid").ifPresent(text -> body.with("expires_at", Times.future("--valid", text)));
+        call.value("--valid").ifPresent(text -> body.with("expires_at", TimeOptions.future("--valid", text)));
         Json made = call.api().post("/v2/nodes/tokens", body);
         call.output().text(made.text("token"), made);
         call.say("The token is valid for one node (%s) until %s. It is not shown again."

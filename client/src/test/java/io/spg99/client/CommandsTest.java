@@ -349,7 +349,7 @@ class CommandsTest {
         assertEquals(List.of("/v2/account/usage?from=" + sent + "&limit=500"), platform.reads);
         assertEquals(
                 sent,
-                new Times(Instant.now(), ZoneOffset.UTC)
+                new TimeOptions(Instant.now(), ZoneOffset.UTC)
                         .after("--expires", typed)
                         .toString());
     }
@@ -449,8 +449,8 @@ class CommandsTest {
     @Test
     void aDurationCountsFromNowAndAnAmbiguousDateIsRefused() {
         Instant before = Instant.now();
-        Instant past = Instant.parse(Times.past("--since", "2 hours ago")).plus(Duration.ofHours(2));
-        Instant future = Instant.parse(Times.future("--expires", "in 1w")).minus(Duration.ofDays(7));
+        Instant past = Instant.parse(TimeOptions.past("--since", "2 hours ago")).plus(Duration.ofHours(2));
+        Instant future = Instant.parse(TimeOptions.future("--expires", "in 1w")).minus(Duration.ofDays(7));
         for (Instant now : List.of(past, future)) {
             assertFalse(now.isBefore(before) || now.isAfter(Instant.now()), now.toString());
         }

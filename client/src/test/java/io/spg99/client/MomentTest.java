@@ -25,7 +25,7 @@ class MomentTest {
     /** In Berlin it is already the next day. */
     private static final Instant NOW = Instant.parse("2026-12-26T23:30:00Z");
 
-    private static final Times TIMES = new Times(NOW, ZoneId.of("Europe/Berlin"));
+    private static final TimeOptions TIMES = new TimeOptions(NOW, ZoneId.of("Europe/Berlin"));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -91,12 +91,12 @@ class MomentTest {
             assertEquals(Failure.WRONG_CALL, failure.exitCode());
         }
         assertEquals(
-                Moment.parse(typed + " UTC", TIMES), Moment.parse(typed, new Times(NOW, ZoneId.of("Europe/London"))));
+                Moment.parse(typed + " UTC", TIMES), Moment.parse(typed, new TimeOptions(NOW, ZoneId.of("Europe/London"))));
     }
 
     @Test
     void theOffsetAtTheTypedTimeCounts_andNotThePresentOne() {
-        assertThrows(Failure.class, () -> Moment.parse("2026-07-01 14:05", new Times(NOW, ZoneId.of("Europe/London"))));
+        assertThrows(Failure.class, () -> Moment.parse("2026-07-01 14:05", new TimeOptions(NOW, ZoneId.of("Europe/London"))));
     }
 
     @Test

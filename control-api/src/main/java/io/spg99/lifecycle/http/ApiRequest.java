@@ -95,8 +95,8 @@ record ApiRequest(
     /** A query parameter that is a point in time, or how long ago. */
     Optional<Instant> time(String name) {
         return query(name)
-                .map(text -> Times.parsePeriodEnd(text, ClusterClock.now())
-                        .orElseThrow(() -> ApiError.parameter(name, Times.RULE + ", or how long ago, like 2h")));
+                .map(text -> ApiTimes.parsePeriodEnd(text, ClusterClock.now())
+                        .orElseThrow(() -> ApiError.parameter(name, ApiTimes.RULE + ", or how long ago, like 2h")));
     }
 
     /** Reads a query parameter that must be the word of one of the values. */

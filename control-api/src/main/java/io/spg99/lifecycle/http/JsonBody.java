@@ -245,7 +245,7 @@ final class JsonBody {
             throw ApiError.field(field, "is ambiguous: " + advice);
         });
         Instant now = ClusterClock.now().truncatedTo(ChronoUnit.MILLIS);
-        return value(field, text -> Times.parseFuture(text, now).filter(now::isBefore), rule);
+        return value(field, text -> ApiTimes.parseFuture(text, now).filter(now::isBefore), rule);
     }
 
     /** 0 or 1. */

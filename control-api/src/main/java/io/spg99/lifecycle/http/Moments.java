@@ -35,7 +35,7 @@ final class Moments {
         }
         return lsn(text)
                 .map(Moment::at)
-                .or(() -> Times.parsePast(text, now.truncatedTo(ChronoUnit.MICROS))
+                .or(() -> ApiTimes.parsePast(text, now.truncatedTo(ChronoUnit.MICROS))
                         .map(Moment::at))
                 .or(() -> pointName(text).map(Moment::named));
     }
@@ -44,7 +44,7 @@ final class Moments {
         return Optional.of(text.strip())
                 .filter(NAME.asMatchPredicate())
                 .filter(name -> !TIME_WORD.matcher(name).matches()
-                        && Times.parsePast(name, ClusterClock.now()).isEmpty());
+                        && ApiTimes.parsePast(name, ClusterClock.now()).isEmpty());
     }
 
     static Optional<Lsn> lsn(String text) {

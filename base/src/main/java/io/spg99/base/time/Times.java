@@ -1,8 +1,6 @@
-package io.spg99.client;
+package io.spg99.base.time;
 
-import io.spg99.base.time.Durations;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -18,15 +16,21 @@ import java.util.regex.Pattern;
 /**
  * Reads points in time as people type them. The year comes first, because 01/02/2026 has two meanings. A date means the
  * start of that day, and a time of day means today. A time without a zone must mean the same in UTC, in which the
- * commands print times, and on this machine's clock.
+ * commands print times, and in the local zone.
  *
- * @param local the zone that the word {@code local} stands for
+ * @param local the zone that the word {@code local} stands for; empty in a server, which does not know its caller's zone
  */
-record Times(Instant now, ZoneId local) {
+public record Times(Instant now, Optional<ZoneId> local) {
 
-    static final String RULE = "must be a date like 2026-11-22, a time like '2026-11-22 09:00 UTC'";
+    /** The text has the form of a time, but no single meaning. The message says what to write instead. */
+    public static final class Ambiguous extends Exception {
 
-    private static final Pattern MONTH = Pattern.compile("^\\d{4}[-/]\\d{1,2}(?= [-+A-Z]|$)");
+        private Ambiguous(String advice) {
+            super(advice);
+        }
+    }
+
+    private static final Pattern MONTH = Pattern.compile("^\\d{4}[-/]\\d{1,2}(?= [-+A-Z]|Z|UTC|GMT|$)");
 
     /** No sign may follow the day, or the time in 2026-11-22-14:05 would be read as an offset. */
     private static final Pattern FORM = Pattern.compile(
@@ -38,45 +42,20 @@ record Times(Instant now, ZoneId local) {
     /** A date without hyphens, which would otherwise be read as a number of seconds. */
     private static final Pattern COMPACT = Pattern.compile("^(20\\d\\d)(\\d\\d)(\\d\\d)(?= |$)");
 
-    /** Counts from {@code now}, in this machine's zone. */
-    static Times from(Instant now) {
-        return new Times(now, ZoneId.systemDefault());
-    }
-
-    /** Returns, as the API takes it, one end of a listed period. Usage is counted in days of UTC, so a day alone is one. */
-    static String past(String option, String text) {
+    /** Whether the text has the form of a day, without a time and a zone. */
+    public static boolean isDay(String text) {
         Matcher parts = parts(text);
-        boolean isDay = parts.matches() && parts.group("hour") == null && parts.group("zone") == null;
-        return (isDay ? new Times(Instant.now(), ZoneOffset.UTC) : from(Instant.now()))
-                .before(option, text)
-                .orElseThrow(() ->
-                        Failure.wrongCall("%s %s: %s, or how long ago: 10m, 2h, 7d".formatted(option, text, RULE)))
-                .toString();
+        return parts.matches() && parts.group("hour") == null && parts.group("zone") == null;
     }
 
-    /** Returns, as the API takes it, a point in time or so long after now. */
-    static String future(String option, String text) {
-        return from(Instant.now()).after(option, text).toString();
+    /** Returns the duration in a text like {@code 2h}, {@code -2h} or {@code an hour ago}, as {@link Durations} reads it. */
+    public static String ago(String text) {
+        return span(text, "^-| AGO$");
     }
 
-    /**
-     * Reads a point in time or so long before now; empty if the text is neither.
-     *
-     * @throws Failure if its zone is missing or unknown, or has that time twice or not at all
-     */
-    Optional<Instant> before(String option, String text) {
-        return point(option, text).or(() -> span(text, "^-| AGO$").map(now::minus));
-    }
-
-    /** @throws Failure if the text is neither a point in time nor a duration, or is ambiguous */
-    Instant after(String option, String text) {
-        Durations.ambiguity(text).ifPresent(advice -> {
-            throw Failure.wrongCall("%s %s: %s".formatted(option, text, advice));
-        });
-        return point(option, text)
-                .or(() -> span(text, "^(?:\\+|IN )").map(now::plus))
-                .orElseThrow(() ->
-                        Failure.wrongCall("%s %s: %s, or a duration: 30m, 12h, 7d".formatted(option, text, RULE)));
+    /** Returns the duration in a text like {@code 2h}, {@code +2h} or {@code in an hour}, as {@link Durations} reads it. */
+    public static String ahead(String text) {
+        return span(text, "^(?:\\+|IN )");
     }
 
     private static Matcher parts(String text) {
@@ -88,12 +67,16 @@ record Times(Instant now, ZoneId local) {
         return text.strip().replaceAll("\\s+", " ").toUpperCase(Locale.ROOT);
     }
 
-    private static Optional<Duration> span(String text, String direction) {
-        String span = normalized(text).replaceFirst(direction, "").replaceFirst("^AN? ", "1 ");
-        return COMPACT.matcher(span).matches() ? Optional.empty() : Durations.parse(span);
+    private static String span(String text, String direction) {
+        return normalized(text).replaceFirst(direction, "").replaceFirst("^AN? ", "1 ");
     }
 
-    private Optional<Instant> point(String option, String text) {
+    /**
+     * Returns empty if the text is no point in time.
+     *
+     * @throws Ambiguous if its zone is missing or unknown, or has that time twice or not at all
+     */
+    public Optional<Instant> parse(String text) throws Ambiguous {
         if (normalized(text).equals("NOW")) {
             return Optional.of(now);
         }
@@ -106,21 +89,20 @@ record Times(Instant now, ZoneId local) {
             return Optional.of(instant(date(parts, zone).atTime(time(parts)), zone));
         } catch (DateTimeException e) {
             return Optional.empty();
-        } catch (Failure e) {
-            throw e.about(option + " " + text);
         }
     }
 
     /** The user may have read the time from a clock or from a command's output, and a wrong guess would lose hours. */
-    private ZoneId impliedZone(Matcher parts, String text) {
-        LocalDateTime time = date(parts, local).atTime(time(parts));
+    private ZoneId impliedZone(Matcher parts, String text) throws Ambiguous {
+        ZoneId zone = local.orElseThrow(() -> new Ambiguous("add a zone"));
+        LocalDateTime time = date(parts, zone).atTime(time(parts));
         if (time.toLocalDate().equals(date(parts, ZoneOffset.UTC))
-                && local.getRules().getValidOffsets(time).equals(List.of(ZoneOffset.UTC))) {
+                && zone.getRules().getValidOffsets(time).equals(List.of(ZoneOffset.UTC))) {
             return ZoneOffset.UTC;
         }
-        throw Failure.wrongCall(
+        throw new Ambiguous(
                 "add a zone, because this machine's is not UTC: '%1$s local' is in %2$s, and '%1$s UTC' is in UTC"
-                        .formatted(text, local));
+                        .formatted(text, zone));
     }
 
     private LocalDate date(Matcher parts, ZoneId zone) {
@@ -153,9 +135,9 @@ record Times(Instant now, ZoneId local) {
     }
 
     /** Abbreviations are refused: CST and IST have several meanings, and people write CET in the summer too. */
-    private ZoneId zone(String name) {
+    private ZoneId zone(String name) throws Ambiguous {
         if (name.equals("LOCAL")) {
-            return local;
+            return local.orElseThrow(() -> new Ambiguous("name the zone"));
         }
         if (name.matches("Z|UTC|GMT|(?:UTC|GMT)?[-+][\\d:]+")) {
             return ZoneId.of(name);
@@ -164,18 +146,17 @@ record Times(Instant now, ZoneId local) {
                 .filter(id -> id.contains("/") && id.equalsIgnoreCase(name))
                 .findFirst()
                 .map(ZoneId::of)
-                .orElseThrow(() -> Failure.wrongCall(
-                        "write the zone as an offset such as +01:00, a name such as Europe/Berlin, UTC or local"));
+                .orElseThrow(() -> new Ambiguous("write the zone as an offset such as +01:00, a name such as Europe/Berlin, UTC or local"));
     }
 
-    private static Instant instant(LocalDateTime time, ZoneId zone) {
+    private static Instant instant(LocalDateTime time, ZoneId zone) throws Ambiguous {
         List<ZoneOffset> offsets = zone.getRules().getValidOffsets(time);
         if (offsets.isEmpty()) {
-            throw Failure.wrongCall(
+            throw new Ambiguous(
                     "%s skips this time, because its clocks go forward; choose another time".formatted(zone));
         }
         if (offsets.size() > 1) {
-            throw Failure.wrongCall(
+            throw new Ambiguous(
                     "%s has this time twice, because its clocks go back; write %s for the first or %s for the second"
                             .formatted(zone, time.atOffset(offsets.getFirst()), time.atOffset(offsets.getLast())));
         }

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TimesTest {
+class ApiTimesTest {
 
     private static final Instant NOW = Instant.parse("2026-03-10T12:00:00Z");
 
@@ -16,6 +16,7 @@ class TimesTest {
     @CsvSource({
         "2026-03-01, 2026-03-01T00:00:00Z",
         "2026-03, 2026-03-01T00:00:00Z",
+        "2026-03Z, 2026-03-01T00:00:00Z",
         "2026/3/1 9:30Z, 2026-03-01T09:30:00Z",
         "2026-03-01t09:30:15.25z, 2026-03-01T09:30:15.25Z",
         "2026-03-01 09:30:15+02, 2026-03-01T07:30:15Z",
@@ -28,7 +29,7 @@ class TimesTest {
         "now, 2026-03-10T12:00:00Z"
     })
     void aTimeIsReadAsPeopleAndProgramsWriteIt(String text, String time) {
-        assertEquals(Optional.of(Instant.parse(time)), Times.parsePeriodEnd(text, NOW));
+        assertEquals(Optional.of(Instant.parse(time)), ApiTimes.parsePeriodEnd(text, NOW));
     }
 
     @ParameterizedTest
@@ -45,6 +46,6 @@ class TimesTest {
                 "P9999999D"
             })
     void whatIsAmbiguousOrImpossibleIsRefused(String text) {
-        assertEquals(Optional.empty(), Times.parsePeriodEnd(text, NOW));
+        assertEquals(Optional.empty(), ApiTimes.parsePeriodEnd(text, NOW));
     }
 }

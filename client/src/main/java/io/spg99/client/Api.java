@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +9,6 @@ import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -109,11 +109,7 @@ final class Api {
 
     /** A path of these parts, whatever characters they have. */
     static String path(String... parts) {
-        return Arrays.stream(parts).map(part -> "/" + encode(part)).collect(Collectors.joining());
-    }
-
-    static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+        return Arrays.stream(parts).map(part -> "/" + Quoting.url(part)).collect(Collectors.joining());
     }
 
     /** @param query names and values in turn; an empty value leaves its name out */
@@ -121,7 +117,7 @@ final class Api {
         List<String> pairs = new ArrayList<>();
         for (int i = 0; i < query.length; i += 2) {
             if (!query[i + 1].isEmpty()) {
-                pairs.add(query[i] + "=" + encode(query[i + 1]));
+                pairs.add(query[i] + "=" + Quoting.url(query[i + 1]));
             }
         }
         return pairs.isEmpty() ? path : path + (path.contains("?") ? "&" : "?") + String.join("&", pairs);

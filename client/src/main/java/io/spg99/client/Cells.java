@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Sizes;
 import java.lang.Character.UnicodeScript;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,8 +11,6 @@ import java.util.regex.Pattern;
 
 /** What stands in a table: values as people read them, in columns that are straight on a terminal whatever is in them. */
 final class Cells {
-
-    private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
 
     /** The spaces between two columns. */
     static final int GAP = 2;
@@ -49,16 +48,16 @@ final class Cells {
             return preparation(value);
         }
         if (field.equals("room") && value.isObject()) {
-            return bytes(value.number("left_bytes")) + " left";
+            return Sizes.format(value.number("left_bytes")) + " left";
         }
         if (field.equals("max_wal_rate") || field.equals("wal_bytes_per_second")) {
-            return bytes(value.number()) + "/s";
+            return Sizes.format(value.number()) + "/s";
         }
         if (field.equals("cpu_used")) {
             return String.format(Locale.ROOT, "%.2f", value.number());
         }
         if (field.endsWith("_bytes")) {
-            return bytes(value.number());
+            return Sizes.format(value.number());
         }
         if (value.equals(Json.of(true)) || value.equals(Json.of(false))) {
             return value.isTrue() ? "yes" : "no";
@@ -97,16 +96,6 @@ final class Cells {
             steps.add("script");
         }
         return String.join(", ", steps);
-    }
-
-    static String bytes(double bytes) {
-        double number = bytes;
-        int unit = 0;
-        while (number >= 1000 && unit < UNITS.length - 1) {
-            number /= 1000;
-            unit++;
-        }
-        return String.format(Locale.ROOT, unit == 0 || number >= 100 ? "%.0f %s" : "%.1f %s", number, UNITS[unit]);
     }
 
     /** Returns the first few names, and the number of the others. */

@@ -225,7 +225,8 @@ final class DatabaseCommands {
         if (text.strip().matches("\\d{1,7}")) {
             throw Failure.wrongCall("--expires %s: add a unit, as in 12h or 7d, or write never".formatted(text));
         }
-        return Json.of(TimeOptions.from(call.api().now()).after("--expires", text).toString());
+        return Json.of(
+                TimeOptions.from(call.api().now()).after("--expires", text).toString());
     }
 
     private static void create(Call call) {

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Endpoint;
 import java.net.InetAddress;
 import java.net.URI;
@@ -304,8 +305,7 @@ record Dsn(
     private String secret(DatabaseName name) {
         String values = Stream.concat(Stream.of("DATABASE_URL=" + uri), variables())
                 .map(pair -> pair.split("=", 2))
-                .map(pair -> "  %s: \"%s\"%n"
-                        .formatted(pair[0], pair[1].replace("\\", "\\\\").replace("\"", "\\\"")))
+                .map(pair -> "  %s: %s%n".formatted(pair[0], Quoting.backslashed(pair[1])))
                 .collect(Collectors.joining());
         return """
                 apiVersion: v1
@@ -331,7 +331,7 @@ record Dsn(
     private Stream<String> environment() {
         return Stream.concat(variables(), Stream.of("DATABASE_URL=" + uri))
                 .map(pair -> pair.split("=", 2))
-                .map(pair -> pair[0] + "=" + (pair[1].matches("[\\w.,:\\[\\]-]*") ? pair[1] : quoted(pair[1])));
+                .map(pair -> pair[0] + "=" + (pair[1].matches("[\\w.,:\\[\\]-]*") ? pair[1] : Quoting.shell(pair[1])));
     }
 
     /**
@@ -344,12 +344,12 @@ record Dsn(
                         file -> Stream.concat(Stream.of("PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + file), namedHost()))
                 .orElse(Stream.empty());
         String environment = Stream.concat(variables(), checked)
-                .map(pair -> "export " + quoted(pair) + "\n")
+                .map(pair -> "export " + Quoting.shell(pair) + "\n")
                 .collect(Collectors.joining());
         // These two variables would override the host.
         return SCRIPT + "unset PGHOSTADDR PGSERVICE\n" + environment + "exec ${spg99_wrappers-} "
                 + Stream.concat(Stream.of(program), arguments.stream())
-                        .map(Dsn::quoted)
+                        .map(Quoting::shell)
                         .collect(Collectors.joining(" "))
                 + "\n";
     }
@@ -406,8 +406,4 @@ record Dsn(
 
     /** The launcher tells a script from a help page by this first line. */
     private static final String SCRIPT = "# spg99 runs this\n";
-
-    private static String quoted(String word) {
-        return "'" + word.replace("'", "'\\''") + "'";
-    }
 }

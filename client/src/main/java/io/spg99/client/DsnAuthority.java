@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -40,7 +41,7 @@ record DsnAuthority(Optional<String> file, boolean isChosen, boolean isOfPlatfor
 
     String addTo(String uri) {
         return uri
-                + file.map(path -> "&sslrootcert=" + Api.encode(path).replace("%2F", "/"))
+                + file.map(path -> "&sslrootcert=" + Quoting.url(path).replace("%2F", "/"))
                         .orElse("");
     }
 

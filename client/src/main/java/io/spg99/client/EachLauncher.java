@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.each.ProgramInput;
 import io.spg99.client.each.UserProgram;
 import io.spg99.client.transfer.Progress;
@@ -172,7 +173,7 @@ final class EachLauncher implements AutoCloseable {
         String url = wanted.map(asked -> asked.inUrl(plain, "")).orElse(plain);
         urlVariables.forEach(variable -> environment.put(variable, url));
         // Without a version, PgJDBC sends the application's name only after the login.
-        String named = dsn.jdbc() + "&assumeMinServerVersion=17&ApplicationName=" + Api.encode(application());
+        String named = dsn.jdbc() + "&assumeMinServerVersion=17&ApplicationName=" + Quoting.url(application());
         String jdbc = wanted.or(() -> platformCa.map(file -> new EachVerification("verify-ca", platformCa)))
                 .map(asked -> asked.inUrl(named, "&sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory"))
                 .orElse(named);

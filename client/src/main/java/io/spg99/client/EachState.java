@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.base.file.DurableFiles;
+import io.spg99.base.text.Digests;
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
 import io.spg99.client.transfer.TransferFailure;
@@ -12,10 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,12 +63,7 @@ final class EachState implements Closeable {
     }
 
     private static String digest(String salt, Json command) {
-        byte[] salted = (salt + command.line()).getBytes(StandardCharsets.UTF_8);
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(salted));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
+        return Digests.sha256Hex(salt + command.line());
     }
 
     /**

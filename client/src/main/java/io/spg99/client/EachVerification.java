@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Endpoint;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -31,10 +32,10 @@ record EachVerification(String mode, Optional<String> roots) {
      * @param forSystemRoots the parameters that make the URL's driver trust the machine's authorities
      */
     String inUrl(String url, String forSystemRoots) {
-        String parameters = "sslmode=" + Api.encode(mode)
+        String parameters = "sslmode=" + Quoting.url(mode)
                 + roots.map(file -> file.equals(SYSTEM_ROOTS)
                                 ? forSystemRoots
-                                : "&sslrootcert=" + Api.encode(file).replace("%2F", "/"))
+                                : "&sslrootcert=" + Quoting.url(file).replace("%2F", "/"))
                         .orElse("");
         return url.replaceFirst("(?<=[?&])sslmode=[^&]*", Matcher.quoteReplacement(parameters));
     }

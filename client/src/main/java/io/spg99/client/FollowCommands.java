@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Sizes;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Import;
 import io.spg99.client.transfer.ImportOptions;
@@ -69,7 +70,7 @@ final class FollowCommands {
                 .text(
                         ("%1$s is following its source. Lag: %2$s. To move, stop the application and run"
                                         + " 'spg99 db cutover %1$s'.")
-                                .formatted(call.database(), Progress.bytes(lag)),
+                                .formatted(call.database(), Sizes.format(lag)),
                         Json.object().with("status", Target.FOLLOWING).with("lag_bytes", lag));
     }
 

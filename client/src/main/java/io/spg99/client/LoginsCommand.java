@@ -57,7 +57,8 @@ final class LoginsCommand {
     }
 
     private static boolean endsSooner(Json login, String asked) {
-        Instant wanted = TimeOptions.from(Instant.parse(login.text("created_at"))).after(EXPIRES, asked);
+        Instant wanted =
+                TimeOptions.from(Instant.parse(login.text("created_at"))).after(EXPIRES, asked);
         return Instant.parse(login.text("expires_at")).plus(TOLERANCE).isBefore(wanted);
     }
 

@@ -25,7 +25,8 @@ record Moment(String value) {
 
     static Moment of(Call call, String option) {
         return call.value(option)
-                .map(text -> parse(option, text, TimeOptions.from(call.api().now().truncatedTo(ChronoUnit.MILLIS))))
+                .map(text ->
+                        parse(option, text, TimeOptions.from(call.api().now().truncatedTo(ChronoUnit.MILLIS))))
                 .orElse(NOW);
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Sizes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -141,7 +142,7 @@ final class MonitoringCommands {
                 .with("rollbacks/s", rate(step, "rollbacks", seconds))
                 .with("buffer reads/s", rate(step, "buffer_reads", seconds))
                 .with("fetched blocks/s", rate(step, "read_through_misses", seconds))
-                .with("WAL/s", known(step, "wal_bytes", bytes -> Cells.bytes(bytes / seconds)))
+                .with("WAL/s", known(step, "wal_bytes", bytes -> Sizes.format(bytes / seconds)))
                 .with(
                         "commit wait",
                         known(step, "commit_wait_seconds", wait -> String.format(Locale.ROOT, "%.1f ms", wait * 1000)))
@@ -166,7 +167,7 @@ final class MonitoringCommands {
     }
 
     private static String bytes(Json step, String field) {
-        return known(step, field, Cells::bytes);
+        return known(step, field, Sizes::format);
     }
 
     private static void queries(Call call) {

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Plural;
 import java.util.List;
@@ -40,7 +41,7 @@ final class PointSchedules {
             return Optional.empty();
         }
         List<String> lost = api
-                .getIfAllowed(name.path() + "/restore-points?not_kept_by=" + Api.encode(after))
+                .getIfAllowed(name.path() + "/restore-points?not_kept_by=" + Quoting.url(after))
                 .orElse(Json.NULL)
                 .items("items")
                 .stream()

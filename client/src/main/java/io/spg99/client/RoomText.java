@@ -1,5 +1,7 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Sizes;
+
 /** Describes the room of a cluster in sentences, for {@code nodes} and {@code status}. */
 final class RoomText {
 
@@ -19,8 +21,8 @@ final class RoomText {
     private static String left(Json room) {
         return "Room left for databases: %s of %s%s."
                 .formatted(
-                        Cells.bytes(room.number("left_bytes")),
-                        Cells.bytes(room.number("size_bytes")),
+                        Sizes.format(room.number("left_bytes")),
+                        Sizes.format(room.number("size_bytes")),
                         room.number("unmeasured_nodes") == 0 ? "" : ", on the nodes that report their size");
     }
 
@@ -35,7 +37,7 @@ final class RoomText {
             case "yes" -> "The cluster would %s.".formatted(loss);
             case "no" ->
                 "The cluster would not %s: the others lack %s."
-                        .formatted(loss, Cells.bytes(room.number("missing_bytes")));
+                        .formatted(loss, Sizes.format(room.number("missing_bytes")));
             case "single_node" -> "Only one compute node takes databases, so no other could take over.";
             default ->
                 "It is unknown whether the cluster would survive the loss of its largest node, because a node"

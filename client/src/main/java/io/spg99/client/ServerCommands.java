@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -132,9 +133,11 @@ final class ServerCommands {
     }
 
     private static void usage(Call call) {
-        String from =
-                call.value("--from").map(text -> TimeOptions.past("--from", text)).orElse("");
-        String to = call.value("--to").map(text -> TimeOptions.past("--to", text)).orElse("");
+        String from = call.value("--from")
+                .map(text -> TimeOptions.past("--from", text))
+                .orElse("");
+        String to =
+                call.value("--to").map(text -> TimeOptions.past("--to", text)).orElse("");
         Optional<String> tenant = call.argumentOrTenant();
         if (tenant.filter(String::isBlank).isPresent()) {
             throw Failure.wrongCall("the tenant's name is empty: leave it out for the usage of all tenants");
@@ -211,6 +214,6 @@ final class ServerCommands {
     private static String escaped(String path) {
         return Pattern.compile("[^\\w/?&=:@!$'()*+,;.~%-]|%(?!\\p{XDigit}{2})")
                 .matcher(path)
-                .replaceAll(found -> Api.encode(found.group()));
+                .replaceAll(found -> Quoting.url(found.group()));
     }
 }

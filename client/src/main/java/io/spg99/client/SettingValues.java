@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Sizes;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule;
@@ -47,7 +48,7 @@ final class SettingValues {
         }
         DatabaseSetting setting = DatabaseSetting.named(field).orElseThrow();
         return setting.type() instanceof ByteLimit limit && !text.isEmpty()
-                ? Cells.bytes(Double.parseDouble(text)) + limit.suffix()
+                ? Sizes.format(Double.parseDouble(text)) + limit.suffix()
                 : orDefault(setting, text);
     }
 

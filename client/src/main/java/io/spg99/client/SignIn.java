@@ -1,12 +1,11 @@
 package io.spg99.client;
 
+import io.spg99.base.text.Digests;
 import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -60,7 +59,7 @@ final class SignIn {
         new SecureRandom().nextBytes(random);
         String secret = HexFormat.of().formatHex(random);
         call.say("Open this link in any browser, sign in, and confirm:");
-        call.say(server.url() + "/#/confirm-login/" + sha256(secret));
+        call.say(server.url() + "/#/confirm-login/" + Digests.sha256Hex(secret));
         Json body = Json.object().with("code", code(call.caller())).with("secret", secret);
         call.value("--grant").ifPresent(grant -> body.with("grant", grant));
         return exchange(api, body);
@@ -104,14 +103,5 @@ final class SignIn {
                 ? Failure.notAllowed("%s has refused the sign-in: %s"
                         .formatted(api.server().url(), answer.json().text("message")))
                 : api.failure(PATH, answer);
-    }
-
-    private static String sha256(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
     }
 }

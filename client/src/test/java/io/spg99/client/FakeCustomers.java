@@ -3,6 +3,7 @@ package io.spg99.client;
 import static io.spg99.client.FakePlatform.error;
 import static io.spg99.client.FakePlatform.good;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.FakePlatform.Outcome;
 import java.io.IOException;
 import java.net.URI;
@@ -138,7 +139,7 @@ final class FakeCustomers implements AutoCloseable {
                 return Json.parse(database.line()).with("generation", woken ? 2 : 1);
             }
             case "GET credentials" -> {
-                String password = database.isNull("parent") ? PASSWORD : Api.encode(BRANCH_PASSWORD);
+                String password = database.isNull("parent") ? PASSWORD : Quoting.url(BRANCH_PASSWORD);
                 return Json.object()
                         .with("dsn", "postgres://tnt_a:%s@127.0.0.1:1/%s?sslmode=require".formatted(password, name));
             }

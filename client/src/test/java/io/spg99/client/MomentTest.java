@@ -91,12 +91,15 @@ class MomentTest {
             assertEquals(Failure.WRONG_CALL, failure.exitCode());
         }
         assertEquals(
-                Moment.parse(typed + " UTC", TIMES), Moment.parse(typed, new TimeOptions(NOW, ZoneId.of("Europe/London"))));
+                Moment.parse(typed + " UTC", TIMES),
+                Moment.parse(typed, new TimeOptions(NOW, ZoneId.of("Europe/London"))));
     }
 
     @Test
     void theOffsetAtTheTypedTimeCounts_andNotThePresentOne() {
-        assertThrows(Failure.class, () -> Moment.parse("2026-07-01 14:05", new TimeOptions(NOW, ZoneId.of("Europe/London"))));
+        assertThrows(
+                Failure.class,
+                () -> Moment.parse("2026-07-01 14:05", new TimeOptions(NOW, ZoneId.of("Europe/London"))));
     }
 
     @Test

@@ -121,7 +121,9 @@ class ArchitectureTest {
     static void modules_use_only_the_modules_that_they_may(JavaClasses all) {
         for (MavenModule module : MODULES) {
             String[] forbidden = MODULES.stream()
-                    .filter(other -> !other.equals(module) && !other.equals(BASE) && !module.uses().contains(other.name()))
+                    .filter(other -> !other.equals(module)
+                            && !other.equals(BASE)
+                            && !module.uses().contains(other.name()))
                     .flatMap(other -> other.packages().stream())
                     .toArray(String[]::new);
             noClasses()

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
@@ -118,9 +119,7 @@ class ExportIT {
             for (JsonNode role : new ObjectMapper().readTree(exported.out()).get("roles")) {
                 // A stock server lets only a superuser own an event trigger.
                 String attribute = role.asText().equals(dev.user()) ? "SUPERUSER" : "";
-                stock.execute(
-                        "postgres",
-                        "CREATE ROLE \"%s\" %s".formatted(role.asText().replace("\"", "\"\""), attribute));
+                stock.execute("postgres", "CREATE ROLE %s %s".formatted(Quoting.identifier(role.asText()), attribute));
             }
             pgRestore("--create", "--exit-on-error", "--dbname=" + stock.dsn("postgres"), file);
             try (Connection postgres = stock.connect("postgres");

@@ -2,6 +2,7 @@ package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.Programs;
@@ -10,7 +11,6 @@ import io.spg99.tests.process.Program;
 import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,7 +142,7 @@ public final class SourceServer implements AutoCloseable {
     }
 
     private static String encoded(String name) {
-        return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+        return Quoting.url(name);
     }
 
     public Connection connect(String database) throws SQLException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.base.text.Quoting;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -150,7 +151,7 @@ class TableRestoreIT {
     @Test
     void givenADroppedSchemaWithPartitionsAndTypes_whenItsTableIsRestored_thenEveryValueReturns() throws Exception {
         String name = "A \"b'; " + "ж".repeat(28);
-        String table = "\"Old one\".\"" + name.replace("\"", "\"\"") + '"';
+        String table = "\"Old one\"." + Quoting.identifier(name);
         databases.create("dropped", """
                 CREATE SCHEMA "Old one"; CREATE TYPE "Old one".size AS ENUM ('s'); CREATE TYPE colour AS ENUM ('red');
                 CREATE DOMAIN price AS numeric(5, 2); CREATE COLLATION "Old one".plain FROM "C";

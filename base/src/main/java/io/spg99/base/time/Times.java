@@ -146,7 +146,8 @@ public record Times(Instant now, Optional<ZoneId> local) {
                 .filter(id -> id.contains("/") && id.equalsIgnoreCase(name))
                 .findFirst()
                 .map(ZoneId::of)
-                .orElseThrow(() -> new Ambiguous("write the zone as an offset such as +01:00, a name such as Europe/Berlin, UTC or local"));
+                .orElseThrow(() -> new Ambiguous(
+                        "write the zone as an offset such as +01:00, a name such as Europe/Berlin, UTC or local"));
     }
 
     private static Instant instant(LocalDateTime time, ZoneId zone) throws Ambiguous {

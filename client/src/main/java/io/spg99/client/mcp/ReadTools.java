@@ -3,6 +3,7 @@ package io.spg99.client.mcp;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.base.text.Quoting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -119,8 +120,7 @@ record ReadTools(JsonApi api, Scripts scripts) {
         if (table.isEmpty()) {
             return JsonApi.object().set("objects", scripts.query(database, resource("objects.sql"), schema));
         }
-        String name =
-                schema.isEmpty() || table.contains(".") ? table : "\"" + schema.replace("\"", "\"\"") + "\"." + table;
+        String name = schema.isEmpty() || table.contains(".") ? table : Quoting.identifier(schema) + "." + table;
         return JsonApi.object()
                 .set(
                         "table",

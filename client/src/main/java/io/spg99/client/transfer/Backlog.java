@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Sizes;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.function.BooleanSupplier;
@@ -40,7 +41,7 @@ public final class Backlog implements BooleanSupplier, AutoCloseable {
         if (tooLarge && !told) {
             told = true;
             progress.say("The load pauses whenever it is more than %s ahead of the platform's snapshots."
-                    .formatted(Progress.bytes(LIMIT_BYTES)));
+                    .formatted(Sizes.format(LIMIT_BYTES)));
         }
         return tooLarge;
     }

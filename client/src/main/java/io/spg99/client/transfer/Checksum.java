@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -43,7 +44,7 @@ public enum Checksum {
                 Sql.list(connection, COLUMNS, found -> Map.entry(found.getString(1), found.getString(2)), table)
                         .stream()
                         .sorted(Map.Entry.comparingByKey())
-                        .map(column -> value(Sql.identifier(column.getKey()), column.getValue()))
+                        .map(column -> value(Quoting.identifier(column.getKey()), column.getValue()))
                         .collect(Collectors.joining(", ", "ROW(", ")::text"));
         return this == OF_BYTES
                 ? "pg_catalog.hashtextextended(" + row + " COLLATE \"C\", 0)"

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -33,11 +34,11 @@ record DatabaseProperties(Optional<String> comment, List<Grant> grants) {
     }
 
     void apply(Target target, Roles roles) {
-        String database = "DATABASE " + Sql.identifier(target.endpoint().database());
+        String database = "DATABASE " + Quoting.identifier(target.endpoint().database());
         try (Connection connection = target.connect()) {
             connection.setAutoCommit(false);
             if (comment.isPresent()) {
-                Sql.execute(connection, "COMMENT ON " + database + " IS " + Sql.literal(comment.get()));
+                Sql.execute(connection, "COMMENT ON " + database + " IS " + Quoting.literal(comment.get()));
             }
             Sql.execute(connection, "REVOKE ALL ON " + database + " FROM PUBLIC");
             for (String role : Sql.strings(connection, GRANTEES)) {
@@ -51,7 +52,9 @@ record DatabaseProperties(Optional<String> comment, List<Grant> grants) {
                                     .formatted(
                                             grant.privilege(),
                                             database,
-                                            grant.role().map(Sql::identifier).orElse("PUBLIC"),
+                                            grant.role()
+                                                    .map(Quoting::identifier)
+                                                    .orElse("PUBLIC"),
                                             grant.grantable() ? " WITH GRANT OPTION" : ""));
                 }
             }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -69,8 +70,8 @@ final class Dump {
                 "--no-publications",
                 "--verbose"));
         // Quotes keep pg_dump from reading a name as a pattern.
-        options.excludedSchemas().forEach(name -> arguments.add("--exclude-schema=" + Sql.identifier(name)));
-        options.excludedExtensions().forEach(name -> arguments.add("--exclude-extension=" + Sql.identifier(name)));
+        options.excludedSchemas().forEach(name -> arguments.add("--exclude-schema=" + Quoting.identifier(name)));
+        options.excludedExtensions().forEach(name -> arguments.add("--exclude-extension=" + Quoting.identifier(name)));
         programs.run("pg_dump", Optional.of(source), arguments, line -> {
             Matcher table = STARTED.matcher(line);
             if (table.matches()) {

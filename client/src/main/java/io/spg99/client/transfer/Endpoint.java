@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -163,10 +164,7 @@ public final class Endpoint {
     /** Returns libpq's connection string without the password. */
     public String conninfo() {
         return parameters().entrySet().stream()
-                .map(pair -> "%s='%s'"
-                        .formatted(
-                                pair.getKey(),
-                                pair.getValue().replace("\\", "\\\\").replace("'", "\\'")))
+                .map(pair -> pair.getKey() + "=" + Quoting.conninfo(pair.getValue()))
                 .collect(Collectors.joining(" "));
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.dump.Item;
 import io.spg99.client.transfer.dump.ScriptReader;
 import io.spg99.client.transfer.dump.Statement;
@@ -40,7 +41,7 @@ public final class ExportedRoles {
         for (Membership membership : Membership.all(database)) {
             if (membership.member().equals(owner)) {
                 if (membership.inherit()) {
-                    statements.add("GRANT " + Sql.identifier(membership.role()) + " TO CURRENT_USER");
+                    statements.add("GRANT " + Quoting.identifier(membership.role()) + " TO CURRENT_USER");
                 }
             } else if (!Roles.isReserved(membership.member())
                     && !membership.role().equals(owner)) {

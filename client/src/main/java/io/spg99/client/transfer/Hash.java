@@ -1,9 +1,6 @@
 package io.spg99.client.transfer;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import io.spg99.base.text.Digests;
 
 /** A short hash, by which a later command notices that a definition has changed. */
 public final class Hash {
@@ -13,11 +10,6 @@ public final class Hash {
     private Hash() {}
 
     public static String of(String text) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
+        return Digests.sha256Hex(text).substring(0, 2 * BYTES);
     }
 }

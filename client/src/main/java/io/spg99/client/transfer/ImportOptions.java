@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.util.List;
 import java.util.Set;
 
@@ -29,7 +30,7 @@ public record ImportOptions(
     /** A condition that the row {@code n} of pg_namespace is a schema that is copied. */
     public String copiedSchema() {
         StringBuilder condition = new StringBuilder("n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema'");
-        excludedSchemas.forEach(schema -> condition.append(", ").append(Sql.literal(schema)));
+        excludedSchemas.forEach(schema -> condition.append(", ").append(Quoting.literal(schema)));
         return condition.append(")").toString();
     }
 }

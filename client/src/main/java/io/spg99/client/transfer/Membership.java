@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -22,6 +23,6 @@ record Membership(String role, String member, boolean admin, boolean inherit, bo
 
     String grant() {
         return "GRANT %s TO %s WITH ADMIN %b, INHERIT %b, SET %b"
-                .formatted(Sql.identifier(role), Sql.identifier(member), admin, inherit, set);
+                .formatted(Quoting.identifier(role), Quoting.identifier(member), admin, inherit, set);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.settings.OwnerRights;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -51,6 +52,6 @@ public record OwnerInheritance(Set<String> withheld, Set<String> predefined) {
     }
 
     private static String grant(String role, boolean inherit) {
-        return "GRANT %s TO CURRENT_USER WITH INHERIT %b".formatted(Sql.identifier(role), inherit);
+        return "GRANT %s TO CURRENT_USER WITH INHERIT %b".formatted(Quoting.identifier(role), inherit);
     }
 }

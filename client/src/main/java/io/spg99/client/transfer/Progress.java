@@ -1,7 +1,7 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Sizes;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -10,8 +10,6 @@ import java.util.function.LongSupplier;
 
 /** Tells the user what a long command is doing. */
 public final class Progress {
-
-    private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB"};
 
     private final Consumer<String> lines;
     private final Consumer<String> status;
@@ -100,24 +98,13 @@ public final class Progress {
         }
         double rate = done * 1000.0 / Math.max(1, elapsed.toMillis());
         return done >= total
-                ? "%s, %s/s".formatted(bytes(done), bytes(rate))
+                ? "%s, %s/s".formatted(Sizes.format(done), Sizes.format(rate))
                 : "%s of about %s, %s/s, about %s left"
-                        .formatted(bytes(done), bytes(total), bytes(rate), time(Duration.ofSeconds((long)
-                                Math.ceil((total - done) / rate))));
-    }
-
-    public static String bytes(long bytes) {
-        return bytes((double) bytes);
-    }
-
-    private static String bytes(double bytes) {
-        double number = bytes;
-        int unit = 0;
-        while (number >= 1000 && unit < UNITS.length - 1) {
-            number /= 1000;
-            unit++;
-        }
-        return String.format(Locale.ROOT, unit == 0 || number >= 100 ? "%.0f %s" : "%.1f %s", number, UNITS[unit]);
+                        .formatted(
+                                Sizes.format(done),
+                                Sizes.format(total),
+                                Sizes.format(rate),
+                                time(Duration.ofSeconds((long) Math.ceil((total - done) / rate))));
     }
 
     public static String time(Duration time) {

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.dump.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -138,7 +139,7 @@ record Role(
                 + validUntil
                         .map(time -> " VALID UNTIL '" + time.replace("'", "''").replace("\\", "") + "'")
                         .orElse("")
-                + (keepsPassword() ? " PASSWORD " + Sql.literal(verifier.orElseThrow()) : "");
+                + (keepsPassword() ? " PASSWORD " + Quoting.literal(verifier.orElseThrow()) : "");
     }
 
     private static String option(boolean given, String keyword) {
@@ -146,15 +147,15 @@ record Role(
     }
 
     List<String> creation() {
-        List<String> statements = new ArrayList<>(List.of("CREATE ROLE " + Sql.identifier(name) + " " + options()));
+        List<String> statements = new ArrayList<>(List.of("CREATE ROLE " + Quoting.identifier(name) + " " + options()));
         comment.ifPresent(
-                text -> statements.add("COMMENT ON ROLE " + Sql.identifier(name) + " IS " + Sql.literal(text)));
+                text -> statements.add("COMMENT ON ROLE " + Quoting.identifier(name) + " IS " + Quoting.literal(text)));
         return statements;
     }
 
     /** A password that the source has removed or replaced by one that cannot arrive must no longer work. */
     String alteration() {
-        return "ALTER ROLE " + Sql.identifier(name) + " " + options()
+        return "ALTER ROLE " + Quoting.identifier(name) + " " + options()
                 + (verifier.isPresent() && !keepsPassword() ? " PASSWORD NULL" : "");
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -42,7 +43,8 @@ record RoleMapping(Connection connection, String owner) {
                 Sql.strings(connection, "SELECT rolname FROM pg_roles WHERE rolname = ANY (?) ORDER BY 1", roles);
         for (String role : existing) {
             Sql.execute(
-                    connection, "REASSIGN OWNED BY %s TO %s".formatted(Sql.identifier(role), Sql.identifier(owner)));
+                    connection,
+                    "REASSIGN OWNED BY %s TO %s".formatted(Quoting.identifier(role), Quoting.identifier(owner)));
             for (String statement : Sql.strings(connection, DEFAULT_PRIVILEGES, role)) {
                 Sql.execute(connection, statement);
             }
@@ -50,7 +52,7 @@ record RoleMapping(Connection connection, String owner) {
         List<String> staying = new ArrayList<>();
         for (String role : existing) {
             try {
-                Sql.execute(connection, "DROP ROLE " + Sql.identifier(role));
+                Sql.execute(connection, "DROP ROLE " + Quoting.identifier(role));
             } catch (SQLException e) {
                 if (!STILL_NEEDED.equals(e.getSQLState())) {
                     throw e;

@@ -3,6 +3,7 @@ package io.spg99.client.transfer;
 import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -248,7 +249,7 @@ public final class Roles {
         Set<String> existing = new HashSet<>(Sql.strings(target, "SELECT rolname FROM pg_roles"));
         List<String> statements = new ArrayList<>();
         for (Role role : roles) {
-            String name = Sql.identifier(role.name());
+            String name = Quoting.identifier(role.name());
             if (!wanted.test(role.name()) || role.name().equals(owner)) {
                 continue;
             }

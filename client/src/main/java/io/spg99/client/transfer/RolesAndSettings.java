@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -115,7 +116,7 @@ public final class RolesAndSettings {
                     connection,
                     names.stream()
                             .filter(name -> !remaining.containsKey(name))
-                            .map(name -> "DROP ROLE IF EXISTS " + Sql.identifier(name))
+                            .map(name -> "DROP ROLE IF EXISTS " + Quoting.identifier(name))
                             .toList());
         }
         List<String> locked =

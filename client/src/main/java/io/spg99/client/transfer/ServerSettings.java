@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.StoredSettings.Setting;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -131,7 +132,7 @@ record ServerSettings(List<Setting> settings, Money money) {
             UNION ALL SELECT '',
                 ((-1234.5)::pg_catalog.money::pg_catalog.text OPERATOR(pg_catalog.=) '-$1,234.50')::pg_catalog.text,
                 pg_catalog.scale(1::pg_catalog.money::pg_catalog.numeric)::pg_catalog.text
-            ORDER BY 1""".formatted(names.stream().map(Sql::literal).collect(Collectors.joining(", ")));
+            ORDER BY 1""".formatted(names.stream().map(Quoting::literal).collect(Collectors.joining(", ")));
     }
 
     private static boolean isDefault(String name, String value) {

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -162,7 +163,7 @@ public final class ServerSource implements Source {
             connection.setAutoCommit(false);
             Sql.execute(connection, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
             if (foreignSnapshot.isPresent()) {
-                Sql.execute(connection, "SET TRANSACTION SNAPSHOT " + Sql.literal(foreignSnapshot.get()));
+                Sql.execute(connection, "SET TRANSACTION SNAPSHOT " + Quoting.literal(foreignSnapshot.get()));
             }
             String snapshot = Sql.text(connection, "SELECT pg_export_snapshot()");
             Checksum method = options.checksums() ? Checksum.forSource(connection) : Checksum.NONE;

@@ -4,6 +4,7 @@ import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
 import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -282,7 +283,7 @@ final class SourceCheck {
     private void checkPolicies(Roles roles) throws SQLException {
         String mapped = Sql.strings(source, "SELECT rolname FROM pg_roles").stream()
                 .filter(roles::isMapped)
-                .map(Sql::literal)
+                .map(Quoting::literal)
                 .collect(Collectors.joining(", ", "ARRAY[", "]::name[]"));
         findings.addAll(Findings.hiddenRows(relations(Ownership.LIMITS_ONLY_NEW_OWNER.formatted(mapped))));
         findings.addAll(Findings.rowsByName(relations(Ownership.LIMITS_OWNER_BY_NAME)));

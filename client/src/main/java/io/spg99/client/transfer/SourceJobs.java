@@ -3,6 +3,7 @@ package io.spg99.client.transfer;
 import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -131,7 +132,7 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         try (Connection connection = target.connect()) {
             Sql.execute(
                     connection,
-                    alter(target, "SET") + " TO " + Sql.literal(ownName().orElse("")));
+                    alter(target, "SET") + " TO " + Quoting.literal(ownName().orElse("")));
         } catch (SQLException e) {
             throw TransferFailure.of("cannot prepare " + target.name() + " for the source's jobs", e);
         }
@@ -176,6 +177,6 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
 
     private static String alter(Target target, String action) {
         return "ALTER DATABASE %s %s cron.database_name"
-                .formatted(Sql.identifier(target.endpoint().database()), action);
+                .formatted(Quoting.identifier(target.endpoint().database()), action);
     }
 }

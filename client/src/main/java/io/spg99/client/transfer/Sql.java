@@ -9,22 +9,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Quotes names and values, and runs small queries. */
+/** Runs small queries. */
 public final class Sql {
 
     private Sql() {}
 
     public interface Row<T> {
         T read(ResultSet row) throws SQLException;
-    }
-
-    public static String identifier(String name) {
-        return '"' + name.replace("\"", "\"\"") + '"';
-    }
-
-    /** The result does not depend on {@code standard_conforming_strings}. */
-    public static String literal(String text) {
-        return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
     }
 
     /** Call it before any other statement. Until then, even {@code =} can be an operator of the database's owner. */

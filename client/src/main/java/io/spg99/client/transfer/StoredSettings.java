@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.base.text.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -68,7 +69,7 @@ public record StoredSettings(List<Setting> settings) {
         /** PostgreSQL would take one string for one name in a search path. */
         public String sqlValue() {
             if (!name.equalsIgnoreCase("search_path") || value.isBlank()) {
-                return Sql.literal(value);
+                return Quoting.literal(value);
             }
             return LIST_ITEM
                     .matcher(value)
@@ -76,7 +77,7 @@ public record StoredSettings(List<Setting> settings) {
                     .map(item -> item.group(1) == null
                             ? item.group().toLowerCase(Locale.ROOT)
                             : item.group(1).replace("\"\"", "\""))
-                    .map(Sql::literal)
+                    .map(Quoting::literal)
                     .collect(Collectors.joining(", "));
         }
     }
@@ -148,7 +149,7 @@ public record StoredSettings(List<Setting> settings) {
                     .map(Setting::value)
                     .orElse(DEFAULT_PATH);
             all.add(new Setting(
-                    Optional.of(Roles.OWNER), "search_path", path.replace("\"$user\"", Sql.identifier(owner))));
+                    Optional.of(Roles.OWNER), "search_path", path.replace("\"$user\"", Quoting.identifier(owner))));
         }
         return new StoredSettings(all);
     }
@@ -275,8 +276,8 @@ public record StoredSettings(List<Setting> settings) {
 
     private static String subject(Setting setting, Target target, Roles roles) {
         return setting.role()
-                .map(role -> "ROLE " + Sql.identifier(roles.isMapped(role) ? target.owner() : role))
-                .orElse("DATABASE " + Sql.identifier(target.endpoint().database()));
+                .map(role -> "ROLE " + Quoting.identifier(roles.isMapped(role) ? target.owner() : role))
+                .orElse("DATABASE " + Quoting.identifier(target.endpoint().database()));
     }
 
     /** Returns the reason if the server refuses the setting. */
@@ -284,7 +285,7 @@ public record StoredSettings(List<Setting> settings) {
         try {
             Sql.execute(
                     connection,
-                    "ALTER %s SET %s TO %s".formatted(subject, Sql.identifier(setting.name()), setting.sqlValue()));
+                    "ALTER %s SET %s TO %s".formatted(subject, Quoting.identifier(setting.name()), setting.sqlValue()));
             return Optional.empty();
         } catch (SQLException e) {
             // The classes of an invalid value, of a missing right or name, and of a parameter that is fixed.

@@ -38,8 +38,9 @@ final class InvalidCalls implements IParameterExceptionHandler {
             String name = word.replaceFirst("=.*", "");
             Stream<String> known =
                     spec.options().stream().filter(option -> !option.hidden()).map(OptionSpec::longestName);
-            String advice =
-                    Spelling.nearest(name, known).map("did you mean %s?"::formatted).orElse(help);
+            String advice = Spelling.nearest(name, known)
+                    .map("did you mean %s?"::formatted)
+                    .orElse(help);
             return "'%s' has no option %s; %s".formatted(spec.qualifiedName(), name, advice);
         }
         if (spec.subcommands().isEmpty()) {

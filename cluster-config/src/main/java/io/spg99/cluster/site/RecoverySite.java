@@ -1,6 +1,7 @@
 package io.spg99.cluster.site;
 
 import com.typesafe.config.Config;
+import io.spg99.base.text.Quoting;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.NodeFile;
@@ -67,7 +68,7 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
 
     private static String quoted(Path path) {
         String text = path.toString();
-        return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+        return text.matches("[\\w./-]+") ? text : Quoting.shell(text);
     }
 
     @Override

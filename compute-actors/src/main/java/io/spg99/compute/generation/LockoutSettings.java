@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.text.Quoting;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -88,11 +89,11 @@ final class LockoutSettings {
     }
 
     private static String reset(String databaseName, String roleName, boolean ofDatabase, boolean ofRole, String name) {
-        String database = ManagedConfiguration.quote(databaseName);
-        String role = ofRole ? ManagedConfiguration.quote(roleName) : "ALL";
+        String database = Quoting.identifier(databaseName);
+        String role = ofRole ? Quoting.identifier(roleName) : "ALL";
         String whose = !ofRole && ofDatabase
                 ? "ALTER DATABASE " + database
                 : "ALTER ROLE " + role + (ofDatabase ? " IN DATABASE " + database : "");
-        return whose + " RESET " + ManagedConfiguration.quote(name);
+        return whose + " RESET " + Quoting.identifier(name);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.ServerLocale;
 import io.spg99.storage.agent.Statements;
@@ -145,7 +146,7 @@ final class ManagedConfiguration {
                 Found role = found(row, "role_holds");
                 // The statements for the settings name the database as it is called before the renaming.
                 List<String> changes = new ArrayList<>(LockoutSettings.resets(connection, currentName, roleName));
-                changes.addAll(roleChanges(role, quote(roleName), owner));
+                changes.addAll(roleChanges(role, Quoting.identifier(roleName), owner));
                 if (role == Found.MISSING && owner.isEmpty() && locale.isPresent()) {
                     changes.addAll(localeChanges(ServerLocale.parse(locale)));
                 }
@@ -154,8 +155,8 @@ final class ManagedConfiguration {
                 }
                 if (!row.getBoolean("database_holds")) {
                     changes.addAll(databaseChanges(
-                            quote(databaseName),
-                            quote(roleName),
+                            Quoting.identifier(databaseName),
+                            Quoting.identifier(roleName),
                             owner.isPresent(),
                             Optional.ofNullable(row.getString("other_owner"))));
                 }
@@ -173,7 +174,7 @@ final class ManagedConfiguration {
                 found == Found.DIFFERENT
                         ? "ALTER ROLE " + role + ROLE_OPTIONS + " VALID UNTIL 'infinity'"
                         // An adopted timeline can have another tenant's role. Renaming it keeps all that it owns.
-                        : owner.map(former -> "ALTER ROLE " + quote(former) + " RENAME TO " + role)
+                        : owner.map(former -> "ALTER ROLE " + Quoting.identifier(former) + " RENAME TO " + role)
                                 .orElse("CREATE ROLE " + role + ROLE_OPTIONS),
                 "GRANT " + MONITOR + " TO " + role + " WITH ADMIN TRUE",
                 "GRANT " + String.join(", ", TO_GIVE) + " TO " + role + " WITH ADMIN TRUE, INHERIT FALSE",
@@ -191,7 +192,7 @@ final class ManagedConfiguration {
                 TenantDatabase.update("datlocprovider = '%s', datlocale = %s, datctype = '%s'"
                         .formatted(
                                 locale.provider(),
-                                locale.ofProvider().map(TenantDatabase::literal).orElse("NULL"),
+                                locale.ofProvider().map(Quoting::literal).orElse("NULL"),
                                 locale.ctype())),
                 TenantDatabase.REFRESH_COLLATION);
     }
@@ -200,7 +201,7 @@ final class ManagedConfiguration {
     private static List<String> databaseChanges(
             String database, String role, boolean hadOwner, Optional<String> otherOwner) {
         String setOwner = otherOwner
-                .map(owner -> "GRANT " + quote(owner) + " TO " + role + " WITH INHERIT TRUE, SET TRUE")
+                .map(owner -> "GRANT " + Quoting.identifier(owner) + " TO " + role + " WITH INHERIT TRUE, SET TRUE")
                 .orElse("ALTER DATABASE " + database + " OWNER TO " + role);
         if (!hadOwner) {
             return List.of(setOwner);
@@ -217,9 +218,5 @@ final class ManagedConfiguration {
             return Found.MISSING;
         }
         return holds ? Found.HOLDS : Found.DIFFERENT;
-    }
-
-    static String quote(String identifier) {
-        return '"' + identifier.replace("\"", "\"\"") + '"';
     }
 }

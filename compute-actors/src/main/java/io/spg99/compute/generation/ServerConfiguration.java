@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.compute.cpu.CpuFile;
 import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.image.BaseImages;
@@ -192,10 +193,10 @@ record ServerConfiguration(
                 lc_time = 'C'
                 default_text_search_config = 'pg_catalog.english'
                 """.formatted(
-                        quoteValue(settings.listenAddresses()),
-                        quoteValue(tls.certificate().toString()),
-                        quoteValue(tls.key().toString()),
-                        quoteValue(tls.ca().toString()),
+                        Quoting.setting(settings.listenAddresses()),
+                        Quoting.setting(tls.certificate().toString()),
+                        Quoting.setting(tls.key().toString()),
+                        Quoting.setting(tls.ca().toString()),
                         profile.maxConnections(),
                         profile.sharedBuffersMb(),
                         profile.workMemMb(),
@@ -204,8 +205,8 @@ record ServerConfiguration(
                         profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
                         SafekeeperId.QUORUM,
                         standbys,
-                        quoteValue(Stream.concat(own.preloadedWith(chosen).stream(), further.stream())
-                                .map(ServerConfiguration::quoteWord)
+                        Quoting.setting(Stream.concat(own.preloadedWith(chosen).stream(), further.stream())
+                                .map(Quoting::identifier)
                                 .collect(Collectors.joining(", "))),
                         profile.maxWalSizeMb(),
                         profile.checkpointTimeout().toSeconds(),
@@ -220,7 +221,7 @@ record ServerConfiguration(
      * Gateway has checked its password. A local login also needs the socket's secret.
      */
     private String hba(GenerationSpec spec) {
-        String database = quoteWord(spec.databaseName());
+        String database = Quoting.identifier(spec.databaseName());
         String local = SocketLogin.method(user);
         return """
                 local   all          %s  %s
@@ -253,24 +254,15 @@ record ServerConfiguration(
                 safekeeper %s %s
                 gateway %s all
                 """.formatted(
-                        quoteWord(OsUser.own()),
-                        quoteWord(TlsIdentity.SAFEKEEPER),
-                        quoteWord(WriterNames.SAFEKEEPER_ROLE),
-                        quoteWord(TlsIdentity.GATEWAY));
-    }
-
-    /** In quotes no word is a keyword (all, replication), and a quote is written twice. */
-    static String quoteWord(String word) {
-        return '"' + word.replace("\"", "\"\"") + '"';
-    }
-
-    static String quoteValue(String value) {
-        return '\'' + value.replace("\\", "\\\\").replace("'", "''") + '\'';
+                        Quoting.identifier(OsUser.own()),
+                        Quoting.identifier(TlsIdentity.SAFEKEEPER),
+                        Quoting.identifier(WriterNames.SAFEKEEPER_ROLE),
+                        Quoting.identifier(TlsIdentity.GATEWAY));
     }
 
     /** A path in a setting that is a list: such a one is split at commas outside of quotes. */
     static String listItem(Path path) {
-        return quoteWord(path.toString());
+        return Quoting.identifier(path.toString());
     }
 
     /** A line feed ends a line of pg_hba.conf even in quotes, and a leading slash begins a regular expression there. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import com.typesafe.config.Config;
+import io.spg99.base.text.Quoting;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.agent.AgentSession;
@@ -94,9 +95,8 @@ public final class WriterRules implements OwnerRules {
                                     NativeLibrary.install("spg99_lz4", major, libraries)),
                             memory.library().stream())
                     .map(Path::toString);
-            String preloaded = Stream.concat(chosen.stream(), own)
-                    .map(ServerConfiguration::quoteWord)
-                    .collect(Collectors.joining(", "));
+            String preloaded =
+                    Stream.concat(chosen.stream(), own).map(Quoting::identifier).collect(Collectors.joining(", "));
             return OwnerLibrary.SETTINGS
                     + """
                     shared_preload_libraries = %s
@@ -108,7 +108,7 @@ public final class WriterRules implements OwnerRules {
                     timezone = 'UTC'
                     default_text_search_config = 'pg_catalog.english'
                     """.formatted(
-                                    ServerConfiguration.quoteValue(preloaded),
+                                    Quoting.setting(preloaded),
                                     profile.sharedBuffersMb(),
                                     profile.workMemMb(),
                                     profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",

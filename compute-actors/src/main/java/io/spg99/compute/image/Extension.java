@@ -33,7 +33,8 @@ final class Extension {
     static void install(PostgresBinaries binaries) throws IOException {
         Path directory = binaries.extensions();
         for (String name : FILES) {
-            DurableFiles.writeShared(directory.resolve(name), content(name).getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+            DurableFiles.writeShared(
+                    directory.resolve(name), content(name).getBytes(StandardCharsets.UTF_8), "rw-r--r--");
         }
     }
 }

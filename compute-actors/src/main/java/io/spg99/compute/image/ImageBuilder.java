@@ -1,6 +1,6 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.file.Digests;
+import io.spg99.base.text.Digests;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;

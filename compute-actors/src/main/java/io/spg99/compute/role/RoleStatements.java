@@ -1,9 +1,10 @@
 package io.spg99.compute.role;
 
+import static io.spg99.base.text.Quoting.literal;
 import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
-import static io.spg99.storage.agent.TenantDatabase.literal;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.agent.TenantDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -51,7 +52,7 @@ record RoleStatements(Connection agent, String tenantUser) {
         execute(agent, """
                 CREATE ROLE %1$s;
                 GRANT %1$s TO %2$s WITH ADMIN TRUE, INHERIT FALSE, SET FALSE;
-                GRANT %1$s TO %2$s WITH INHERIT TRUE, SET TRUE GRANTED BY %2$s""".formatted(quote(name), quote(tenantUser)));
+                GRANT %1$s TO %2$s WITH INHERIT TRUE, SET TRUE GRANTED BY %2$s""".formatted(Quoting.identifier(name), Quoting.identifier(tenantUser)));
         return Long.parseLong(column(agent, "SELECT oid FROM pg_authid WHERE rolname = " + literal(name))
                 .getFirst());
     }
@@ -67,7 +68,7 @@ record RoleStatements(Connection agent, String tenantUser) {
 
     /** Returns false if objects or privileges depend on the role. */
     boolean drop(String name) throws SQLException {
-        return attempt("DROP ROLE " + quote(name), DEPENDENT_OBJECTS);
+        return attempt("DROP ROLE " + Quoting.identifier(name), DEPENDENT_OBJECTS);
     }
 
     /**
@@ -83,9 +84,8 @@ record RoleStatements(Connection agent, String tenantUser) {
         String assignments = COLUMNS.entrySet().stream()
                 .filter(column -> !before.get(column.getKey()).equals(after.get(column.getKey())))
                 .map(column -> column.getValue()
-                        .formatted(after.get(column.getKey())
-                                .map(TenantDatabase::literal)
-                                .orElse("NULL")))
+                        .formatted(
+                                after.get(column.getKey()).map(Quoting::literal).orElse("NULL")))
                 .collect(Collectors.joining(", "));
         // A change of this row also tells pooled sessions to check their defaults.
         if (!assignments.isEmpty() || !defaults.isEmpty()) {
@@ -113,7 +113,7 @@ record RoleStatements(Connection agent, String tenantUser) {
     /** Returns the direct members other than the tenant's user. */
     List<Long> members(long group) throws SQLException {
         String query = "SELECT DISTINCT member FROM pg_auth_members WHERE roleid = %d AND member <> %s::regrole"
-                .formatted(group, literal(quote(tenantUser)));
+                .formatted(group, literal(Quoting.identifier(tenantUser)));
         return column(agent, query).stream().map(Long::valueOf).toList();
     }
 
@@ -121,7 +121,7 @@ record RoleStatements(Connection agent, String tenantUser) {
     void revoke(String group, long member) throws SQLException {
         for (String command : column(agent, """
                 SELECT format('REVOKE %%s FROM %%s GRANTED BY %%s CASCADE', roleid::regrole, member::regrole, grantor::regrole)
-                FROM pg_auth_members WHERE member = %d AND roleid = %s::regrole""".formatted(member, literal(quote(group))))) {
+                FROM pg_auth_members WHERE member = %d AND roleid = %s::regrole""".formatted(member, literal(Quoting.identifier(group))))) {
             execute(agent, command);
         }
     }
@@ -133,20 +133,25 @@ record RoleStatements(Connection agent, String tenantUser) {
     boolean grant(String group, String member, String options) throws SQLException {
         String admin = LocalRoles.PREDEFINED.contains(group)
                 ? ""
-                : "GRANT %s TO %s WITH ADMIN TRUE;".formatted(quote(group), quote(tenantUser));
+                : "GRANT %s TO %s WITH ADMIN TRUE;"
+                        .formatted(Quoting.identifier(group), Quoting.identifier(tenantUser));
         if (!options.matches("ADMIN (true|false), INHERIT (true|false), SET (true|false)")) {
             throw new IllegalArgumentException("a membership has unknown options: role=" + member);
         }
         return attempt(
                 admin
                         + "GRANT %s TO %s WITH %s GRANTED BY %s"
-                                .formatted(quote(group), quote(member), options, quote(tenantUser)),
+                                .formatted(
+                                        Quoting.identifier(group),
+                                        Quoting.identifier(member),
+                                        options,
+                                        Quoting.identifier(tenantUser)),
                 CIRCULAR_MEMBERSHIP);
     }
 
     void giveDatabaseTo(String role) throws SQLException {
         String database = column(agent, TenantDatabase.NAME).getFirst();
-        execute(agent, "ALTER DATABASE " + quote(database) + " OWNER TO " + quote(role));
+        execute(agent, "ALTER DATABASE " + Quoting.identifier(database) + " OWNER TO " + Quoting.identifier(role));
     }
 
     /** Returns false if the statement fails with that SQLSTATE. The transaction then goes on. */
@@ -163,9 +168,5 @@ record RoleStatements(Connection agent, String tenantUser) {
             agent.rollback(before);
             return false;
         }
-    }
-
-    private static String quote(String identifier) {
-        return '"' + identifier.replace("\"", "\"\"") + '"';
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.compute.slot;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.wal.Lsn;
 import java.sql.Connection;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.PGConnection;
 
 /** The agent's SQL for slots, in a session in its own database. {@code slots.sql} has the schema. All methods block. */
 record SlotSession(Connection connection) {
@@ -64,8 +64,7 @@ record SlotSession(Connection connection) {
 
     void setReplication(String role, boolean allowed) throws SQLException {
         if (isTrue("SELECT rolreplication FROM pg_authid WHERE rolname = ?", role) != allowed) {
-            execute("ALTER ROLE " + connection.unwrap(PGConnection.class).escapeIdentifier(role)
-                    + (allowed ? " REPLICATION" : " NOREPLICATION"));
+            execute("ALTER ROLE " + Quoting.identifier(role) + (allowed ? " REPLICATION" : " NOREPLICATION"));
         }
     }
 

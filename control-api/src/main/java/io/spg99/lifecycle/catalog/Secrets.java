@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.base.text.Digests;
 import io.spg99.gateway.login.ScramVerifier;
-import io.spg99.storage.file.Digests;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;

@@ -12,7 +12,8 @@ final class ApiTimes {
     static final String RULE = "must be a date like 2026-11-22 or a time with a zone like 2026-11-22T09:00:00Z";
 
     /** A space may stand for the plus of an offset, because a plus in a URL is decoded as a space. */
-    private static final Pattern DECODED_PLUS = Pattern.compile("(?<=:\\d\\d|\\.\\d{1,9})  ?(?=\\d\\d(?::?\\d\\d){0,2}$)");
+    private static final Pattern DECODED_PLUS =
+            Pattern.compile("(?<=:\\d\\d|\\.\\d{1,9})  ?(?=\\d\\d(?::?\\d\\d){0,2}$)");
 
     private static final Pattern DAY = Pattern.compile("\\d{4}(?:[-/]\\d{1,2}){1,2}");
 
@@ -20,7 +21,8 @@ final class ApiTimes {
 
     /** Also reads how long ago: {@code 2h} or {@code 10 minutes ago}. */
     static Optional<Instant> parsePast(String text, Instant now) {
-        return point(text, now).or(() -> Durations.parseWithUnit(Times.ago(text)).map(now::minus));
+        return point(text, now)
+                .or(() -> Durations.parseWithUnit(Times.ago(text)).map(now::minus));
     }
 
     /** Reads one end of a listed period. Usage is counted in days of UTC, so a day alone is one. */
@@ -30,12 +32,14 @@ final class ApiTimes {
 
     /** Also reads how long from now: {@code 24h} or {@code in 2 days}. */
     static Optional<Instant> parseFuture(String text, Instant now) {
-        return point(text, now).or(() -> Durations.parseWithUnit(Times.ahead(text)).map(now::plus));
+        return point(text, now)
+                .or(() -> Durations.parseWithUnit(Times.ahead(text)).map(now::plus));
     }
 
     private static Optional<Instant> point(String text, Instant now) {
         try {
-            return new Times(now, Optional.empty()).parse(DECODED_PLUS.matcher(text.strip()).replaceFirst("+"));
+            return new Times(now, Optional.empty())
+                    .parse(DECODED_PLUS.matcher(text.strip()).replaceFirst("+"));
         } catch (Times.Ambiguous e) {
             return Optional.empty();
         }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
+import io.spg99.base.text.Digests;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Grant;
 import io.spg99.lifecycle.catalog.NewApiKey;
@@ -8,9 +9,6 @@ import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.signin.Provider;
 import io.spg99.lifecycle.signin.ProviderSettings;
 import io.spg99.lifecycle.signin.SignInRefused;
-import io.spg99.storage.file.Digests;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,8 +91,7 @@ final class SignInRoutes {
     }
 
     private CompletionStage<NewApiKey> withCode(JsonBody body) {
-        String challenge = HexFormat.of()
-                .formatHex(Digests.sha256().digest(required(body, SECRET).getBytes(StandardCharsets.UTF_8)));
+        String challenge = Digests.sha256Hex(required(body, SECRET));
         return catalog.signIns()
                 .redeem(required(body, CODE), challenge, grantName(body))
                 .thenApply(made -> made.orElseThrow(() -> new SignInRefused(

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.base.text.Quoting;
 import io.spg99.lifecycle.sql.SqlLogin;
 import io.spg99.lifecycle.sql.SqlStatement;
 import io.spg99.lifecycle.sql.SqlWork;
@@ -226,9 +227,7 @@ final class SqlBody {
             } else if (value.isNull()) {
                 out.append("NULL");
             } else {
-                out.append('"')
-                        .append(text(value).replace("\\", "\\\\").replace("\"", "\\\""))
-                        .append('"');
+                out.append(Quoting.backslashed(text(value)));
             }
         }
         return out.append('}');

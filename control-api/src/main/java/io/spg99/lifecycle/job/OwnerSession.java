@@ -79,11 +79,6 @@ public final class OwnerSession implements AutoCloseable {
         return connection.unwrap(PGConnection.class).getCopyAPI().copyIn(sql);
     }
 
-    /** Returns the name as an identifier of SQL. */
-    public static String quoted(String identifier) {
-        return '"' + identifier.replace("\"", "\"\"") + '"';
-    }
-
     /** Returns the server's message without its detail and context, which can show rows. */
     public static String reason(SQLException failure) {
         ServerErrorMessage sent = failure instanceof PSQLException known ? known.getServerErrorMessage() : null;

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.operation;
 
-import static io.spg99.lifecycle.job.OwnerSession.quoted;
+import static io.spg99.base.text.Quoting.identifier;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.compute.role.RoleCatalog.Wanted;
@@ -269,8 +269,8 @@ public final class RoleSharing {
     private CompletionStage<List<String>> standIns(Caller.Session session, Found found, List<String> missing) {
         List<String> others = missing.stream()
                 .filter(name -> !name.equals(session.role()))
-                .map(name ->
-                        "CREATE ROLE " + quoted(name) + (session.isTenant() ? "" : " ADMIN " + quoted(session.role())))
+                .map(name -> "CREATE ROLE " + identifier(name)
+                        + (session.isTenant() ? "" : " ADMIN " + identifier(session.role())))
                 .toList();
         if (!missing.contains(session.role())) {
             return completedStage(others);
@@ -288,7 +288,7 @@ public final class RoleSharing {
 
     /** Returns the statements that create a role with its rights, and its memberships in any of these groups. */
     private static Stream<String> standIn(SharedRole role, List<SharedRole> groups) {
-        String name = quoted(role.name());
+        String name = identifier(role.name());
         Map<String, String> memberships = role.definition().groups();
         return Stream.concat(
                 Stream.of(Stream.of("createdb", "createrole")
@@ -297,7 +297,7 @@ public final class RoleSharing {
                 groups.stream()
                         .filter(group -> memberships.containsKey(group.id()))
                         .map(group -> "GRANT %s TO %s WITH %s"
-                                .formatted(quoted(group.name()), name, memberships.get(group.id()))));
+                                .formatted(identifier(group.name()), name, memberships.get(group.id()))));
     }
 
     private static Refused roleHasChanged() {
@@ -378,7 +378,7 @@ public final class RoleSharing {
 
     private static void execute(Caller.Session caller, OwnerSession session, String sql) throws SQLException {
         if (!caller.isTenant()) {
-            session.execute("SET ROLE " + quoted(caller.role()));
+            session.execute("SET ROLE " + identifier(caller.role()));
         }
         session.execute(sql);
     }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.sibling;
 
 import io.netty.util.NetUtil;
+import io.spg99.base.text.Digests;
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingAnswer.Message;
 import io.spg99.compute.sibling.SiblingRequest;
@@ -9,12 +10,9 @@ import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.Tenant;
-import io.spg99.storage.file.Digests;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -66,8 +64,7 @@ public record MaintenanceLogins(TenantDirectory catalog, SiblingService service)
         if (!database.equals(SiblingRows.POSTGRES)) {
             return catalog.open(role, database, client);
         }
-        String proved =
-                HexFormat.of().formatHex(Digests.sha256().digest(role.verifier().getBytes(StandardCharsets.UTF_8)));
+        String proved = Digests.sha256Hex(role.verifier());
         return ask(role.owner(), database, client, Map.of(SiblingRequest.AS_ROLE, role.pgUser(), "verifier", proved))
                 .thenCompose(answer -> catalog.open(role, database, client));
     }

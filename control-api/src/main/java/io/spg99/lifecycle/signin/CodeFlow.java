@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.signin;
 
-import io.spg99.storage.file.Digests;
+import io.spg99.base.text.Digests;
+import io.spg99.base.text.Quoting;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -90,7 +90,7 @@ record CodeFlow(ProviderSettings provider, Fetched<Discovery> discovery, IdToken
     }
 
     private String basic(String secret) {
-        String pair = encode(provider.audience()) + ":" + encode(secret);
+        String pair = Quoting.url(provider.audience()) + ":" + Quoting.url(secret);
         return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.US_ASCII));
     }
 
@@ -107,11 +107,7 @@ record CodeFlow(ProviderSettings provider, Fetched<Discovery> discovery, IdToken
 
     private static String form(Map<String, String> fields) {
         return fields.entrySet().stream()
-                .map(field -> field.getKey() + "=" + encode(field.getValue()))
+                .map(field -> field.getKey() + "=" + Quoting.url(field.getValue()))
                 .collect(Collectors.joining("&"));
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }

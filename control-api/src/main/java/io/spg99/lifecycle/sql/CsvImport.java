@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sql;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.gateway.wire.BackendMessage;
 import io.spg99.gateway.wire.ClientMessages;
 import java.util.ArrayList;
@@ -65,8 +66,8 @@ public final class CsvImport implements Transfer {
         if (!TYPES.containsAll(types)) {
             throw new IllegalArgumentException("a column type is not one of " + TYPES);
         }
-        String target = schema.map(name -> CsvText.quoted(name) + ".").orElse("") + CsvText.quoted(table);
-        List<String> names = columns.stream().map(CsvText::quoted).toList();
+        String target = schema.map(name -> Quoting.identifier(name) + ".").orElse("") + Quoting.identifier(table);
+        List<String> names = columns.stream().map(Quoting::identifier).toList();
         List<SqlStatement> statements = new ArrayList<>();
         if (!types.isEmpty()) {
             statements.add(SqlStatement.around(IntStream.range(0, names.size())

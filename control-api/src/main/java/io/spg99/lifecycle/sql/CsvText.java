@@ -22,11 +22,6 @@ final class CsvText {
         return CsvField.of(value, isNumeric);
     }
 
-    /** Quotes an identifier of SQL. */
-    static String quoted(String text) {
-        return '"' + text.replace("\"", "\"\"") + '"';
-    }
-
     /**
      * Splits the first record as COPY does.
      *

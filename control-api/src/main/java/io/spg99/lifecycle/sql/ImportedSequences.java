@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sql;
 
+import io.spg99.base.text.Quoting;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -65,9 +66,7 @@ final class ImportedSequences {
 
     /** @param table its quoted name */
     static List<SqlStatement> advance(String table, List<String> columns) {
-        String array = columns.stream()
-                .map(name -> '"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"')
-                .collect(Collectors.joining(",", "{", "}"));
+        String array = columns.stream().map(Quoting::backslashed).collect(Collectors.joining(",", "{", "}"));
         return List.of(
                 new SqlStatement(ARGUMENTS, List.of(Optional.of(table), Optional.of(array)), 0, false),
                 SqlStatement.around(ADVANCE));

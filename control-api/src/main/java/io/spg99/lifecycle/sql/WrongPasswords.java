@@ -1,10 +1,8 @@
 package io.spg99.lifecycle.sql;
 
+import io.spg99.base.text.Digests;
 import io.spg99.gateway.wire.BackendMessage.Report;
-import io.spg99.storage.file.Digests;
 import io.spg99.storage.share.Shares;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
@@ -84,6 +82,6 @@ final class WrongPasswords {
     /** The database counts, because a branch's password is right only there. */
     private static String digest(SqlLogin login) {
         String text = String.join("\0", login.user(), login.database(), login.password());
-        return HexFormat.of().formatHex(Digests.sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
+        return Digests.sha256Hex(text);
     }
 }

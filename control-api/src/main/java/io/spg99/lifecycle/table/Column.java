@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.table;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.lifecycle.job.OwnerSession;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -90,7 +91,7 @@ record Column(
     }
 
     String definition() {
-        return OwnerSession.quoted(name) + " " + type
+        return Quoting.identifier(name) + " " + type
                 + (collation.isEmpty() ? "" : " COLLATE " + collation)
                 + (isGenerated() ? " GENERATED ALWAYS AS (" + generation + ") " + storage : "")
                 + (notNull ? " NOT NULL" : "");

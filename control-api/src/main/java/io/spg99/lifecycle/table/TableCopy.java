@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.table;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.lifecycle.catalog.TableRestore;
 import io.spg99.lifecycle.job.GatewayTunnel;
 import io.spg99.lifecycle.job.JobFailure;
@@ -95,7 +96,7 @@ public final class TableCopy {
 
     private void create(List<Column> columns, String shown) throws SQLException {
         try {
-            target.execute("CREATE SCHEMA IF NOT EXISTS " + OwnerSession.quoted(copy.schema()));
+            target.execute("CREATE SCHEMA IF NOT EXISTS " + Quoting.identifier(copy.schema()));
             target.execute(columns.stream()
                     .map(Column::definition)
                     .collect(Collectors.joining(", ", "CREATE TABLE " + copy.sql() + " (", ")")));
@@ -129,7 +130,7 @@ public final class TableCopy {
         }
         return columns.stream()
                 .filter(column -> !column.isGenerated())
-                .map(column -> OwnerSession.quoted(column.name()))
+                .map(column -> Quoting.identifier(column.name()))
                 .collect(Collectors.joining(
                         ", ",
                         "SELECT ",

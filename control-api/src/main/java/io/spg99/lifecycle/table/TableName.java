@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.table;
 
-import static io.spg99.lifecycle.job.OwnerSession.quoted;
+import static io.spg99.base.text.Quoting.identifier;
 
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.OwnerSession;
@@ -81,6 +81,6 @@ record TableName(String schema, String name) {
     }
 
     String sql() {
-        return quoted(schema) + "." + quoted(name);
+        return identifier(schema) + "." + identifier(name);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.table;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.lifecycle.job.OwnerSession;
 import java.sql.SQLException;
 import java.util.regex.Pattern;
@@ -91,8 +92,8 @@ record TableParts(OwnerSession source, OwnerSession target, TableName copy, Omis
         String sequence = new TableName(copy.schema(), copy.name() + "_" + old.column())
                 .unusedWith(target, "_seq")
                 .sql();
-        String literal = "'" + sequence.replace("'", "''") + "'";
-        String column = OwnerSession.quoted(old.column());
+        String literal = Quoting.literal(sequence);
+        String column = Quoting.identifier(old.column());
         String alter = "ALTER TABLE " + copy.sql() + " ALTER " + column;
         target.execute(
                 old.identity().isEmpty()

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.base.text.Digests;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.CurrentLoad;
-import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -143,7 +143,7 @@ class BranchesTest {
         expect(201, branch("plain", "{'database':'app'}"));
 
         assertEquals(
-                PreparedView.sha256("CALL mask()"),
+                Digests.sha256Hex("CALL mask()"),
                 made.json().at("/prepared/prepare_sha256").asText());
         assertFalse(made.body().contains("CALL mask"));
         String put = "{'from':" + from + "}";

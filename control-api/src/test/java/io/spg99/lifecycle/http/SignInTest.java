@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.base.text.Digests;
+import io.spg99.base.text.Quoting;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Grant;
@@ -19,9 +21,7 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.signin.ProviderSettings;
 import io.spg99.lifecycle.signin.TestProvider;
 import io.spg99.lifecycle.signin.WideGrants;
-import io.spg99.storage.file.Digests;
 import java.io.IOException;
-import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -148,7 +148,7 @@ class SignInTest {
     }
 
     private static String person(String name) {
-        return "/v2/people/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+        return "/v2/people/" + Quoting.url(name);
     }
 
     private static List<JsonNode> audit(String query) {

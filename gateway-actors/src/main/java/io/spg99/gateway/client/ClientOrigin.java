@@ -1,5 +1,6 @@
 package io.spg99.gateway.client;
 
+import io.spg99.base.text.Quoting;
 import java.util.regex.Pattern;
 
 /**
@@ -39,11 +40,7 @@ public record ClientOrigin(String role, String address, String applicationName) 
 
     /** Returns a phrase such as {@code role "web" from 10.0.0.7, application_name "cron"}. */
     public String describe() {
-        String name = applicationName.isEmpty() ? "" : ", application_name " + quoted(applicationName);
-        return "role " + quoted(role) + " from " + address + name;
-    }
-
-    private static String quoted(String text) {
-        return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+        String name = applicationName.isEmpty() ? "" : ", application_name " + Quoting.backslashed(applicationName);
+        return "role " + Quoting.backslashed(role) + " from " + address + name;
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.gateway.session;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.SqlScanner;
 import java.util.ArrayList;
@@ -131,7 +132,7 @@ public final class CarriedSession {
     public Optional<Step> stepBefore(SqlScanner.Reference use) {
         String name = use.name();
         return Optional.ofNullable(unprepared.get(name))
-                .map(text -> use.deallocates() ? "PREPARE " + quoted(name) + " AS SELECT" : text)
+                .map(text -> use.deallocates() ? "PREPARE " + Quoting.identifier(name) + " AS SELECT" : text)
                 .map(sql -> new Step(Step.Kind.STATEMENT, name, sql));
     }
 
@@ -172,11 +173,13 @@ public final class CarriedSession {
         }
         server.prepared().forEach((name, text) -> {
             if (!text.equals(prepared.texts().get(name))) {
-                steps.add(new Step(Step.Kind.OTHER, "", "DEALLOCATE " + quoted(name)));
+                steps.add(new Step(Step.Kind.OTHER, "", "DEALLOCATE " + Quoting.identifier(name)));
             }
         });
         if (!server.listening()) {
-            channels.names().forEach(channel -> steps.add(new Step(Step.Kind.OTHER, "", "LISTEN " + quoted(channel))));
+            channels.names()
+                    .forEach(channel ->
+                            steps.add(new Step(Step.Kind.OTHER, "", "LISTEN " + Quoting.identifier(channel))));
         }
         prepared.texts().forEach((name, text) -> {
             if (!text.equals(server.prepared().get(name))) {
@@ -184,10 +187,6 @@ public final class CarriedSession {
             }
         });
         return steps;
-    }
-
-    private static String quoted(String name) {
-        return '"' + name.replace("\"", "\"\"") + '"';
     }
 
     /** Sets the parameter as the session has it. */

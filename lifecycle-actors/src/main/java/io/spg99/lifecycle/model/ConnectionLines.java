@@ -1,8 +1,7 @@
 package io.spg99.lifecycle.model;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.gateway.login.TenantDirectory;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,7 +29,7 @@ public record ConnectionLines(String gateway, String user, String password, Opti
     }
 
     private String uri(String scheme, String database, String sslMode) {
-        return scheme + "://" + user + (password.isEmpty() ? "" : ":" + encoded(password)) + "@" + gateway + "/"
+        return scheme + "://" + user + (password.isEmpty() ? "" : ":" + Quoting.url(password)) + "@" + gateway + "/"
                 + database
                 + "?sslmode=" + sslMode
                 + ca.map(file -> "&sslrootcert=" + encoded(file)).orElse("");
@@ -38,11 +37,7 @@ public record ConnectionLines(String gateway, String user, String password, Opti
 
     /** Slashes may stay, and are easier to read. */
     private static String encoded(Path file) {
-        return encoded(file.toString()).replace("%2F", "/");
-    }
-
-    private static String encoded(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+        return Quoting.url(file.toString()).replace("%2F", "/");
     }
 
     /** By client, in the order in which to show them. */
@@ -51,7 +46,7 @@ public record ConnectionLines(String gateway, String user, String password, Opti
         lines.put("psql", "psql \"" + dsn(database) + "\"");
         lines.put(
                 "jdbc",
-                "jdbc:postgresql://" + gateway + "/" + database + "?user=" + user + "&password=" + encoded(password)
+                "jdbc:postgresql://" + gateway + "/" + database + "?user=" + user + "&password=" + Quoting.url(password)
                         + "&sslmode=require");
         lines.put("node", ca.isPresent() ? dsn(database) : uri("postgres", database, "no-verify"));
         lines.put("sqlalchemy", uri("postgresql", database, "require"));
@@ -64,7 +59,7 @@ public record ConnectionLines(String gateway, String user, String password, Opti
         int colon = gateway.lastIndexOf(':');
         return "Host=" + gateway.substring(0, colon) + ";Port=" + gateway.substring(colon + 1) + ";Database=" + database
                 + ";Username=" + user + ";Password="
-                + (encoded(password).equals(password) ? password : "'" + password.replace("'", "''") + "'")
+                + (Quoting.url(password).equals(password) ? password : "'" + password.replace("'", "''") + "'")
                 + ca.map(file -> ";SSL Mode=VerifyFull;Root Certificate=" + file)
                         .orElse(";SSL Mode=Require");
     }

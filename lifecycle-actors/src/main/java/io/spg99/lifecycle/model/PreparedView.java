@@ -2,10 +2,8 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
-import io.spg99.storage.file.Digests;
+import io.spg99.base.text.Digests;
 import io.spg99.storage.history.Preparation;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import java.util.Optional;
 
 /** How a branch was prepared at its creation or last reset. It has only digests, because scripts can contain secrets. */
@@ -15,11 +13,7 @@ public record PreparedView(boolean schemaOnly, Optional<String> prepareSha256, O
     public static PreparedView of(Preparation preparation) {
         return new PreparedView(
                 preparation.schemaOnly(),
-                preparation.script().map(PreparedView::sha256),
-                preparation.demanded().map(PreparedView::sha256));
-    }
-
-    public static String sha256(String script) {
-        return HexFormat.of().formatHex(Digests.sha256().digest(script.getBytes(StandardCharsets.UTF_8)));
+                preparation.script().map(Digests::sha256Hex),
+                preparation.demanded().map(Digests::sha256Hex));
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -51,7 +52,7 @@ class ConsolePagesIT {
     /** Runs if it is ever taken for markup, and breaks a statement or a CSV file if it is not quoted. */
     private static final String NASTY = "<img src=x onerror=document.title=0>\"';,";
 
-    private static final String NASTY_NAME = '"' + NASTY.replace("\"", "\"\"") + '"';
+    private static final String NASTY_NAME = Quoting.identifier(NASTY);
 
     private Path directory;
     private DevProcess dev;

@@ -56,6 +56,7 @@ public final class SavedKeysFile {
 
     static void write(Path file, List<String> fingerprints) throws IOException {
         // The command may run as root, with any umask.
-        DurableFiles.writeShared(file, (String.join("\n", fingerprints) + "\n").getBytes(StandardCharsets.US_ASCII), "rw-r--r--");
+        DurableFiles.writeShared(
+                file, (String.join("\n", fingerprints) + "\n").getBytes(StandardCharsets.US_ASCII), "rw-r--r--");
     }
 }

@@ -1,6 +1,6 @@
 package io.spg99.cluster.pki;
 
-import io.spg99.storage.file.Digests;
+import io.spg99.base.text.Digests;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;

@@ -1,6 +1,6 @@
 package io.spg99.cluster.rotation;
 
-import io.spg99.storage.file.Digests;
+import io.spg99.base.text.Digests;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,7 +1,7 @@
 package io.spg99.storage.postgres;
 
 import io.spg99.base.file.DurableFiles;
-import io.spg99.storage.file.Digests;
+import io.spg99.base.text.Digests;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import io.spg99.base.text.Digests;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
@@ -224,12 +224,7 @@ public final class PgControl {
      * that of the checkpoint, and the nonce is derived from the base image's, which is secret too.
      */
     public void writeReproducibly(Path pgdata, PgControl image) throws IOException {
-        MessageDigest nonce;
-        try {
-            nonce = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
+        MessageDigest nonce = Digests.sha256();
         nonce.update(image.bytes.slice(image.major.nonceOffset(), NONCE_LENGTH));
         nonce.update(bytes.slice(SYSTEM_IDENTIFIER, Long.BYTES));
         new PgControl(major, copyTo(new byte[FILE_SIZE]).putLong(TIME, bytes.getLong(CHECKPOINT_TIME)))

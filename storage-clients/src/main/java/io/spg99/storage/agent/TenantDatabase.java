@@ -1,5 +1,7 @@
 package io.spg99.storage.agent;
 
+import io.spg99.base.text.Quoting;
+
 /**
  * The agent's statements about the tenant's database, whatever its current name. The base image creates that database
  * first, so it has the lowest OID.
@@ -15,16 +17,11 @@ public final class TenantDatabase {
 
     /** No session may be in the database. ALTER DATABASE would also refuse while a prepared transaction exists. */
     public static String rename(String name) {
-        return update("datname = " + literal(name));
+        return update("datname = " + Quoting.literal(name));
     }
 
     /** Returns the statement that makes these assignments in the database's row of {@code pg_database}. */
     public static String update(String assignments) {
         return "UPDATE pg_database SET " + assignments + " WHERE oid = (SELECT min(oid) FROM pg_database)";
-    }
-
-    /** The agent's sessions have standard_conforming_strings on, so only quotes are special. */
-    public static String literal(String text) {
-        return '\'' + text.replace("'", "''") + '\'';
     }
 }

@@ -2,8 +2,8 @@ package io.spg99.storage.history;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.base.text.Digests;
 import io.spg99.storage.agent.RoleLogin;
-import io.spg99.storage.file.Digests;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Map;

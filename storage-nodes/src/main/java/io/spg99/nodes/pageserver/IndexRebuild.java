@@ -1,8 +1,8 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.base.text.Quoting.literal;
 import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
-import static io.spg99.storage.agent.TenantDatabase.literal;
 
 import java.sql.Connection;
 import java.sql.SQLException;

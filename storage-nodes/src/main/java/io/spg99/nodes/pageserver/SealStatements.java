@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver;
 import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.agent.Statements;
@@ -23,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.postgresql.PGConnection;
 
 /**
  * The SQL of a seal. It connects to the tenant's database only to roll prepared transactions back.
@@ -201,10 +201,7 @@ record SealStatements(Path socket, Duration limit) {
     private void rollBack(String database, List<String> prepared) throws SQLException {
         try (Connection tenant = AgentSession.open(socket, database, OPTIONS, limit)) {
             for (String name : prepared) {
-                execute(
-                        tenant,
-                        "ROLLBACK PREPARED '"
-                                + tenant.unwrap(PGConnection.class).escapeLiteral(name) + "'");
+                execute(tenant, "ROLLBACK PREPARED " + Quoting.literal(name));
             }
         }
     }

@@ -2,10 +2,10 @@ package io.spg99.storage.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.base.text.Digests;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.HexFormat;
@@ -105,12 +105,8 @@ final class CopyIndex {
     }
 
     static String digest(Stream<?> parts) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            parts.forEachOrdered(part -> digest.update((part + "\n").getBytes(UTF_8)));
-            return HexFormat.of().formatHex(digest.digest(), 0, DIGEST_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
+        parts.forEachOrdered(part -> digest.update((part + "\n").getBytes(UTF_8)));
+        return HexFormat.of().formatHex(digest.digest(), 0, DIGEST_BYTES);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.export;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.ExportedRoles;
 import io.spg99.client.transfer.Sql;
@@ -34,7 +35,7 @@ final class DumpedProperties {
 
     /** @param roles from {@link ExportedRoles#write} */
     static void store(Connection connection, Endpoint branch, String roles) throws SQLException {
-        String database = "DATABASE " + Sql.identifier(branch.database());
+        String database = "DATABASE " + Quoting.identifier(branch.database());
         List<String> statements = new ArrayList<>();
         for (Setting setting : Sql.list(
                 connection,
@@ -43,14 +44,14 @@ final class DumpedProperties {
             // If the owner is the only role, its settings can be the database's, and another server needs no such role.
             String subject = setting.role()
                     .filter(role -> !roles.isEmpty())
-                    .map(role -> "ROLE " + Sql.identifier(role) + " IN " + database)
+                    .map(role -> "ROLE " + Quoting.identifier(role) + " IN " + database)
                     .orElse(database);
             statements.add(
-                    "ALTER %s SET %s TO %s".formatted(subject, Sql.identifier(setting.name()), setting.sqlValue()));
+                    "ALTER %s SET %s TO %s".formatted(subject, Quoting.identifier(setting.name()), setting.sqlValue()));
         }
         if (!roles.isEmpty()) {
             String comment = (Sql.text(connection, COMMENT) + "\n\n" + roles).stripLeading();
-            statements.add("COMMENT ON " + database + " IS " + Sql.literal(comment));
+            statements.add("COMMENT ON " + database + " IS " + Quoting.literal(comment));
         }
         Sql.inTransaction(connection, statements);
     }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.ExportedRoles;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.Sql;
@@ -45,7 +46,8 @@ final class DatabaseStatements {
         boolean path = name.toString().equalsIgnoreCase("search_path");
         List<String> parts = new ArrayList<>();
         for (int i = index + 1; i < statement.tokens().size(); i++) {
-            parts.add(statement.has(i, ",") ? ", " : path ? Sql.identifier(statement.value(i)) : statement.value(i));
+            parts.add(
+                    statement.has(i, ",") ? ", " : path ? Quoting.identifier(statement.value(i)) : statement.value(i));
         }
         settings.add(new Setting(
                 ofRole ? Optional.of(statement.value(2)) : Optional.empty(), name.toString(), String.join("", parts)));
@@ -78,15 +80,15 @@ final class DatabaseStatements {
 
     /** Call it when the roles are mapped. */
     void applyProperties(Target target, Connection connection, Roles roles) throws SQLException {
-        String database = Sql.identifier(target.endpoint().database());
+        String database = Quoting.identifier(target.endpoint().database());
         // The owner of any other source is an administrator, whose place the tenant's user takes.
         if (exportedRoles.isPresent() && owner().filter(roles::isKept).isPresent()) {
-            Sql.execute(connection, "ALTER DATABASE " + database + " OWNER TO " + Sql.identifier(owner));
+            Sql.execute(connection, "ALTER DATABASE " + database + " OWNER TO " + Quoting.identifier(owner));
         }
         for (Statement property : properties) {
             if (property.startsWith("COMMENT") && exportedRoles.isPresent()) {
                 String comment = ExportedRoles.without(property.value(5));
-                Sql.execute(connection, "COMMENT ON DATABASE " + database + " IS " + Sql.literal(comment));
+                Sql.execute(connection, "COMMENT ON DATABASE " + database + " IS " + Quoting.literal(comment));
             } else if (NamedRoles.in(property).stream().allMatch(roles::isKept)) {
                 // The owner has every privilege on its database, and must keep them.
                 int name = Treatment.databaseName(property);

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Checksum;
 import io.spg99.client.transfer.RowCounts;
 import io.spg99.client.transfer.Sql;
@@ -47,7 +48,8 @@ final class FileRows {
 
     private void add(Statement statement, int schema, long rows) {
         known &= statement.has(schema + 1, ".");
-        String table = Sql.identifier(statement.value(schema)) + "." + Sql.identifier(statement.value(schema + 2));
+        String table =
+                Quoting.identifier(statement.value(schema)) + "." + Quoting.identifier(statement.value(schema + 2));
         tables.merge(table, rows, Long::sum);
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Backlog;
 import io.spg99.client.transfer.Difference;
 import io.spg99.client.transfer.Finding;
@@ -121,7 +122,7 @@ public final class FileSource implements Source {
             try (Connection connection = target.connect()) {
                 Sql.execute(
                         connection,
-                        "CREATE SCHEMA %1$s; GRANT USAGE ON SCHEMA %1$s TO PUBLIC".formatted(Sql.identifier(name)));
+                        "CREATE SCHEMA %1$s; GRANT USAGE ON SCHEMA %1$s TO PUBLIC".formatted(Quoting.identifier(name)));
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.base.text.Sizes;
 import io.spg99.client.transfer.Background;
 import io.spg99.client.transfer.Checksum;
 import io.spg99.client.transfer.ClientPrograms;
@@ -200,7 +201,7 @@ final class Link implements AutoCloseable {
                 } else {
                     requireSameSchema();
                 }
-                progress.say("Lag: " + Progress.bytes(slot.lag()) + (slot.sender() == 0 ? " (not connected)" : ""));
+                progress.say("Lag: " + Sizes.format(slot.lag()) + (slot.sender() == 0 ? " (not connected)" : ""));
                 reported = slot;
                 report = Deadline.after(REPORT_INTERVAL);
                 pause = LONG_PAUSE;
@@ -214,7 +215,7 @@ final class Link implements AutoCloseable {
             }
             if (deadline.hasPassed()) {
                 throw new TimedOut("%s has not caught up in time. Its lag is %s, and it goes on following"
-                        .formatted(database, Progress.bytes(slot.lag())));
+                        .formatted(database, Sizes.format(slot.lag())));
             }
             LockSupport.parkNanos(pause.toNanos());
         }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.TransferFailure;
@@ -41,7 +42,7 @@ record ReadOnlySource(Endpoint endpoint, SourceObjects objects) {
     void begin(Connection source) throws SQLException {
         if (Sql.number(source, IS_STORED) == 0) {
             // The driver runs the statements of one text in one transaction.
-            Sql.execute(source, storing(source) + comment(Sql.literal(MARK)));
+            Sql.execute(source, storing(source) + comment(Quoting.literal(MARK)));
         }
     }
 
@@ -76,7 +77,7 @@ record ReadOnlySource(Endpoint endpoint, SourceObjects objects) {
     }
 
     private static String alter(String database, String change) {
-        return "ALTER DATABASE %s %s;".formatted(Sql.identifier(database), change);
+        return "ALTER DATABASE %s %s;".formatted(Quoting.identifier(database), change);
     }
 
     private String comment(String text) {

@@ -1,10 +1,10 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.ClientPrograms;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Hash;
 import io.spg99.client.transfer.ImportOptions;
-import io.spg99.client.transfer.Sql;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +46,7 @@ record Schema(Map<String, String> hashes) {
     static Schema of(ClientPrograms programs, Endpoint source, ImportOptions options) {
         List<String> arguments = new ArrayList<>(
                 List.of("--schema-only", "--no-publications", "--no-subscriptions", "--encoding=UTF8", LOCK_LIMIT));
-        options.excludedSchemas().forEach(name -> arguments.add("--exclude-schema=" + Sql.identifier(name)));
+        options.excludedSchemas().forEach(name -> arguments.add("--exclude-schema=" + Quoting.identifier(name)));
         return programs.read("pg_dump", Optional.of(source), arguments, Schema::parse);
     }
 

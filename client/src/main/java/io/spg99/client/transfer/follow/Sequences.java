@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Sql;
 import java.sql.Connection;
@@ -33,14 +34,16 @@ record Sequences(List<String> calls) {
         List<String> calls = new ArrayList<>();
         for (List<String> batch : batches(names)) {
             String query = batch.stream()
-                    .map(name -> "SELECT %s, last_value, is_called FROM %s".formatted(Sql.literal(name), name))
+                    .map(name -> "SELECT %s, last_value, is_called FROM %s".formatted(Quoting.literal(name), name))
                     .collect(Collectors.joining(" UNION ALL "));
             calls.addAll(Sql.list(
                     source,
                     query,
                     row -> "setval(%s, %s, %b)"
                             .formatted(
-                                    Sql.literal(row.getString(1)), Sql.literal(row.getString(2)), row.getBoolean(3))));
+                                    Quoting.literal(row.getString(1)),
+                                    Quoting.literal(row.getString(2)),
+                                    row.getBoolean(3))));
         }
         return new Sequences(List.copyOf(calls));
     }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.FunctionPaths;
 import io.spg99.client.transfer.OwnerInheritance;
@@ -81,7 +82,7 @@ final class Subscription implements AutoCloseable {
 
     private String creation(Endpoint source, String option) {
         return "CREATE SUBSCRIPTION %s CONNECTION %s PUBLICATION %s WITH (create_slot = false, copy_data = false, %s)"
-                .formatted(name, Sql.literal(conninfo(source)), name, option);
+                .formatted(name, Quoting.literal(conninfo(source)), name, option);
     }
 
     /** The source's sessions get the subscription's name as their application name. */
@@ -92,12 +93,12 @@ final class Subscription implements AutoCloseable {
         if ("system".equals(source.parameters().get("sslrootcert"))) {
             parameters.put("sslrootcert", "system");
         }
-        String password = source.password().orElse("").replace("\\", "\\\\").replace("'", "\\'");
-        return new Endpoint(parameters).conninfo() + " password='" + password + "'";
+        return new Endpoint(parameters).conninfo() + " password="
+                + Quoting.conninfo(source.password().orElse(""));
     }
 
     void connectTo(Endpoint source) throws SQLException {
-        Sql.inTransaction(connection, List.of(alter("CONNECTION " + Sql.literal(conninfo(source)))));
+        Sql.inTransaction(connection, List.of(alter("CONNECTION " + Quoting.literal(conninfo(source)))));
     }
 
     boolean exists() throws SQLException {
@@ -123,7 +124,7 @@ final class Subscription implements AutoCloseable {
     }
 
     private String comment(Notes notes) {
-        return "COMMENT ON SUBSCRIPTION " + name + " IS " + Sql.literal(notes.text());
+        return "COMMENT ON SUBSCRIPTION " + name + " IS " + Quoting.literal(notes.text());
     }
 
     /** Stops following, turns on what was suspended, and takes from the owner what only following has needed. */

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.prepare;
 
+import io.spg99.base.text.Quoting;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.Statements;
 import java.io.IOException;
@@ -61,7 +62,7 @@ final class PrivateDatabase implements AutoCloseable {
         execute("""
                 CREATE ROLE %1$s LOGIN IN ROLE pg_maintain, pg_read_all_data;
                 ALTER ROLE %1$s SET event_triggers = off;
-                GRANT CONNECT ON DATABASE "%2$s" TO %1$s""".formatted(MAINTAINER, name.replace("\"", "\"\"")));
+                GRANT CONNECT ON DATABASE %2$s TO %1$s""".formatted(MAINTAINER, Quoting.identifier(name)));
         runAs(MAINTAINER, "-c search_path=pg_catalog -c vacuum_cost_delay=0", work);
         execute("DROP OWNED BY %1$s; DROP ROLE %1$s".formatted(MAINTAINER));
     }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -20,13 +20,9 @@ import org.awaitility.Awaitility;
  * An earlier release stores what formats 4 to 6 have added, and both programs then use it. Each of them also
  * branches and restores a database that the other one's PostgreSQL has written.
  */
-final class FormatsFourToSix implements UpgradeSteps {
+record FormatsFourToSix(ObjectNode notes) implements UpgradeSteps {
 
     private static final String SHOP = DATABASES + "shop";
-
-    private JsonNode report = MissingNode.getInstance();
-    private JsonNode auditEntry = MissingNode.getInstance();
-    private String branchKey = "";
 
     @Override
     public void beforeUpgrade(DevProcess old) throws Exception {
@@ -37,12 +33,11 @@ final class FormatsFourToSix implements UpgradeSteps {
         send(old, "POST", SHOP + "/restore-points", "{'name':'first'}");
         send(old, "PUT", DATABASES + "masked", "{'from':{'database':'shop','prepare':'UPDATE item SET price = 0'}}");
         awaitSealed(old, "masked");
-        branchKey = send(old, "POST", "/v2/keys", "{'name':'ci','tenant':'demo','database':'shop'}")
-                .required("secret")
-                .asText();
+        JsonNode key = send(old, "POST", "/v2/keys", "{'name':'ci','tenant':'demo','database':'shop'}");
+        notes.set("branch_key", key.required("secret"));
         // Format 4 has the logins of a sealed branch, and the reports of verifications.
-        report = IntegrityIT.run(old.api(), DATABASES + "masked", "verify");
-        auditEntry = old.api().get("/v2/audit").body().requiredAt("/items/0");
+        notes.set("report", IntegrityIT.run(old.api(), DATABASES + "masked", "verify"));
+        notes.set("audit_entry", old.api().get("/v2/audit").body().requiredAt("/items/0"));
         execute(old, "shop", "UPDATE item SET price = 2");
     }
 
@@ -63,7 +58,6 @@ final class FormatsFourToSix implements UpgradeSteps {
         use(old, "returned");
     }
 
-    /** A deleted database keeps the release of format 6 out only until it is purged. */
     private static void deleteAndPurge(DevProcess dev) {
         String path = "/v2/tenants/demo/dbs/mistake";
         Callable<JsonNode> counted =
@@ -76,7 +70,9 @@ final class FormatsFourToSix implements UpgradeSteps {
     }
 
     private void use(DevProcess dev, String branch) throws Exception {
-        assertEquals(report, dev.api().get(DATABASES + "masked/integrity").body());
+        assertEquals(
+                notes.required("report"),
+                dev.api().get(DATABASES + "masked/integrity").body());
         assertEquals("0", price(dev, "masked"));
         assertEquals(
                 1_000_000_000,
@@ -86,9 +82,10 @@ final class FormatsFourToSix implements UpgradeSteps {
                 .body()
                 .path("items")
                 .valueStream()
-                .anyMatch(auditEntry::equals));
+                .anyMatch(notes.required("audit_entry")::equals));
 
-        ApiClient ci = new ApiClient(dev.get("api_url"), branchKey);
+        ApiClient ci =
+                new ApiClient(dev.get("api_url"), notes.required("branch_key").asText());
         assertEquals(404, ci.get(DATABASES + "stopped").status());
         ApiClient.Answer made = ci.call("PUT", DATABASES + branch, "{\"from\":{\"database\":\"shop\"}}");
         assertEquals(201, made.status(), made::toString);

@@ -42,49 +42,10 @@ public final class InstalledTools {
 
     /** Returns the class path of {@link #otherBuild}, or else of the previous release. Skips the test without either. */
     public static String previousRelease() throws IOException {
-        return release("previous");
-    }
-
-    /** Does the same for the last release with data format 13, which has neither limited keys nor encryption. */
-    public static String releaseOfFormatThirteen() throws IOException {
-        return release("format-13");
-    }
-
-    /** Does the same for the last release with data format 11, which has no standbys and does not cut a lineage. */
-    public static String releaseOfFormatEleven() throws IOException {
-        return release("format-11");
-    }
-
-    /** Does the same for the last release with data format 9, which has neither PostgreSQL 18 nor scheduled jobs. */
-    public static String releaseOfFormatNine() throws IOException {
-        return release("format-9");
-    }
-
-    /** Does the same for the last release with data format 7, which has neither shared roles nor patches. */
-    public static String releaseOfFormatSeven() throws IOException {
-        return release("format-7");
-    }
-
-    /** Does the same for the last release with data format 6, which has no locales and keeps no deleted database. */
-    public static String releaseOfFormatSix() throws IOException {
-        return release("format-6");
-    }
-
-    /** Does the same for the last release with data format 3, which has no scrubber and no Safekeeper groups. */
-    public static String releaseOfFormatThree() throws IOException {
-        return release("format-3");
-    }
-
-    /** Does the same for the last release with data format 2, which has neither branches nor a recovery from the bucket. */
-    public static String releaseOfFormatTwo() throws IOException {
-        return release("format-2");
-    }
-
-    private static String release(String name) throws IOException {
-        Path jars = otherBuild().orElse(directory("releases/" + name + "/lib"));
+        Path jars = otherBuild().orElse(directory("releases/previous/lib"));
         assumeTrue(
                 otherBuild().isPresent() || Files.isDirectory(jars),
-                "the release " + name + " is not built: run .ci/install, and check that the test has @OlderRelease");
+                "the previous release is not built: run .ci/install");
         try (Stream<Path> files = Files.list(jars)) {
             return files.map(Path::toString).sorted().collect(Collectors.joining(File.pathSeparator));
         }

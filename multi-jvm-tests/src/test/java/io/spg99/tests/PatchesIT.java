@@ -3,6 +3,7 @@ package io.spg99.tests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.file.FileTree;
@@ -23,7 +24,7 @@ class PatchesIT {
     void givenScatteredUpdates_whenTheDatabaseSleepsAndIsBranched_thenBothHaveThem() throws Exception {
         Path directory = DevProcess.temporaryDirectory();
         try (DevProcess dev = DevProcess.start(directory.resolve("data"))) {
-            ScatteredUpdates updates = new ScatteredUpdates();
+            ScatteredUpdates updates = new ScatteredUpdates(JsonNodeFactory.instance.objectNode(), true);
             updates.load(dev);
             int before = catalogVersion(dev);
             // A database of 18 has recorded a later format at its creation.

@@ -37,11 +37,6 @@ final class RolesBeforeSharing implements UpgradeSteps {
         assertSeparate(dev);
     }
 
-    @Override
-    public void afterGoingBack(DevProcess old) throws SQLException {
-        assertSeparate(old);
-    }
-
     private static void assertSeparate(DevProcess dev) throws SQLException {
         String roles =
                 "SELECT string_agg(concat(rolname, rolconfig), ',') FROM pg_roles WHERE oid >= 16384 AND rolname <> current_user";

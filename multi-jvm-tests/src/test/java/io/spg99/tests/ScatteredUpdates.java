@@ -1,8 +1,8 @@
 package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
@@ -10,43 +10,43 @@ import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.sql.SQLException;
 
-/** Updates that a new platform stores as patches. Right after an upgrade they get none, so the way back stays open. */
-final class ScatteredUpdates implements UpgradeSteps {
+/**
+ * Both programs update rows all over a table, which a snapshot stores as patches.
+ *
+ * @param patches whether the earlier release has them
+ */
+record ScatteredUpdates(ObjectNode notes, boolean patches) implements UpgradeSteps {
 
     private static final String DATABASE = "app";
     private static final String CHECKSUM = "SELECT sum(hashtext(item::text)::bigint) FROM item";
 
-    private String checksum = "";
-
     @Override
-    public void beforeUpgrade(DevProcess old) throws SQLException {
+    public void beforeUpgrade(DevProcess old) throws IOException, SQLException {
         load(old);
+        update(old);
+        assertEquals(patches, hasPatches(old));
     }
 
     @Override
-    public void afterUpgrade(DevProcess dev) throws IOException, SQLException {
+    public void afterUpgrade(DevProcess dev) throws SQLException {
+        assertRowsIn(dev, DATABASE);
         update(dev);
-        assertFalse(hasPatches(dev));
-    }
-
-    @Override
-    public void afterGoingBack(DevProcess old) throws SQLException {
-        assertRowsIn(old, DATABASE);
+        assertRowsIn(dev, DATABASE);
     }
 
     void load(DevProcess dev) throws SQLException {
         writeAndSleep(
                 dev,
                 "CREATE TABLE item WITH (fillfactor = 20, autovacuum_enabled = off) AS"
-                        + " SELECT id, 0 AS n, repeat(md5(id::text), 20) AS body FROM generate_series(1, 8000) id");
+                        + " SELECT id, 0 AS n, repeat(md5(id::text), 20) AS body FROM generate_series(1, 3000) id");
     }
 
     void update(DevProcess dev) throws SQLException {
-        writeAndSleep(dev, "UPDATE item SET n = id WHERE id % 2 = 0");
+        writeAndSleep(dev, "UPDATE item SET n = n + id WHERE id % 2 = 0");
     }
 
     void assertRowsIn(DevProcess dev, String database) throws SQLException {
-        assertEquals(checksum, UpgradeSteps.execute(dev, database, CHECKSUM));
+        assertEquals(notes.required("checksum").asText(), UpgradeSteps.execute(dev, database, CHECKSUM));
     }
 
     static boolean hasPatches(DevProcess dev) throws IOException {
@@ -59,7 +59,7 @@ final class ScatteredUpdates implements UpgradeSteps {
 
     private void writeAndSleep(DevProcess dev, String statement) throws SQLException {
         UpgradeSteps.execute(dev, DATABASE, statement);
-        checksum = UpgradeSteps.execute(dev, DATABASE, CHECKSUM);
+        notes.put("checksum", UpgradeSteps.execute(dev, DATABASE, CHECKSUM));
         dev.api().stop("demo", DATABASE);
         dev.api().awaitSnapshot("demo", DATABASE, Limits.HANG);
     }

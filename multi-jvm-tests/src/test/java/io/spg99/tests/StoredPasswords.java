@@ -5,6 +5,7 @@ import static io.spg99.tests.UpgradeSteps.execute;
 import static io.spg99.tests.UpgradeSteps.send;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.tests.process.DevProcess;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -14,11 +15,9 @@ import java.sql.SQLException;
  * The passwords of an earlier release still work: a branch's own, those of unshared roles, and those for other servers.
  * Only a branch that expires loses the last kind.
  */
-final class StoredPasswords implements UpgradeSteps {
+record StoredPasswords(ObjectNode notes) implements UpgradeSteps {
 
     private static final String MAPPING = "SELECT coalesce(umoptions::text, 'none') FROM pg_user_mappings";
-
-    private String ofBranch = "";
 
     @Override
     public void beforeUpgrade(DevProcess old) throws SQLException {
@@ -28,12 +27,12 @@ final class StoredPasswords implements UpgradeSteps {
                 CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw;
                 CREATE USER MAPPING FOR CURRENT_USER SERVER far OPTIONS (password 'far')""");
         send(old, "PUT", DATABASES + "lasting", "{'from':{'database':'linked','keep_passwords':true}}");
-        send(old, "PUT", DATABASES + "expiring", "{'from':{'database':'linked'},'expires_at':'1d'}");
+        send(old, "PUT", DATABASES + "expiring", "{'from':{'database':'linked'},'expires_at':'36500d'}");
         awaitSealed(old, "lasting");
         awaitSealed(old, "expiring");
-        ofBranch = send(old, "GET", DATABASES + "expiring/credentials", "")
-                .required("pg_password")
-                .asText();
+        notes.set(
+                "branch_password",
+                send(old, "GET", DATABASES + "expiring/credentials", "").required("pg_password"));
     }
 
     @Override
@@ -52,6 +51,7 @@ final class StoredPasswords implements UpgradeSteps {
     private void assertLogins(DevProcess dev) throws SQLException {
         assertEquals("teller", whoLogsIn(dev, "linked", "teller." + dev.user(), "teller"));
         assertEquals("teller", whoLogsIn(dev, "lasting", "teller." + dev.user(), "teller"));
+        String ofBranch = notes.required("branch_password").asText();
         assertEquals(dev.user(), whoLogsIn(dev, "expiring", dev.user(), ofBranch));
     }
 

@@ -10,7 +10,10 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/** What {@link UpgradeIT} stores and checks in the three runs of a data directory. */
+/**
+ * What an earlier release stores in a data directory, and what this build checks there. Steps keep what they must remember
+ * in JSON notes, because a {@linkplain FrozenData frozen directory} is opened years later.
+ */
 interface UpgradeSteps {
 
     String DATABASES = "/v2/tenants/demo/dbs/";
@@ -19,7 +22,8 @@ interface UpgradeSteps {
 
     void afterUpgrade(DevProcess dev) throws Exception;
 
-    void afterGoingBack(DevProcess old) throws Exception;
+    /** Only the previous release, which {@link UpgradeIT} runs, opens the directory again. */
+    default void afterGoingBack(DevProcess old) throws Exception {}
 
     static JsonNode send(DevProcess dev, String method, String path, String body) {
         ApiClient.Answer answer = dev.api().call(method, path, body.replace('\'', '"'));

@@ -48,7 +48,7 @@ final class SettingsManual {
     }
 
     /** Finds the setting of each environment variable, by parsing the files with each variable replaced by its name. */
-    private static Map<String, String> variables() throws IOException {
+    static Map<String, String> variables() throws IOException {
         ClassLoader loader = SettingsManual.class.getClassLoader();
         List<URL> files = new ArrayList<>(Collections.list(loader.getResources("reference.conf")));
         files.addAll(Collections.list(loader.getResources("spg99.conf")));

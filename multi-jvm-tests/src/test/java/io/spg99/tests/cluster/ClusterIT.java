@@ -17,7 +17,6 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.OlderRelease;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -95,8 +94,6 @@ class ClusterIT {
 
     /** SQLSTATE with which a server that ends takes leave of its clients. */
     private static final String GOING = "57P01";
-
-    private static final String UNKNOWN = "08007";
 
     /** SQLSTATE of a query that could not fetch a block. */
     private static final String READ_FAILED = "58030";
@@ -246,48 +243,18 @@ class ClusterIT {
         assertTrue(refusal.contains("spg99.compute.subscription-sources"), refusal);
     }
 
-    /** It must come before the first branch, which keeps that release out. */
-    @Test
-    @OlderRelease
-    @Order(2)
-    void whenNodesGetTheReleaseOfFormatTwoAndThenThisOneAgain_thenOnlyBranchesAreRefusedMeanwhile() throws Exception {
-        // Another build may have branches.
-        backAndForth(
-                InstalledTools.releaseOfFormatTwo(), InstalledTools.otherBuild().isEmpty());
-    }
-
     @Test
     @LongRunning
     @Order(3)
     void whenAllNodesGetThePreviousReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
-        backAndForth(InstalledTools.previousRelease(), false);
-    }
-
-    private void backAndForth(String release, boolean lacksBranches) throws Exception {
         assumeTrue(StockBuilds.TESTED == 17, "earlier releases cannot join a cluster that has databases on 18");
-        restartAll(Optional.of(release), lacksBranches, Set.of(GOING));
+        restartAll(Optional.of(InstalledTools.previousRelease()));
         String written = "rolling" + restarts;
-        // The Gateways of still earlier builds do not wait for transactions.
-        restartAll(
-                Optional.empty(),
-                false,
-                InstalledTools.otherBuild().isPresent() ? Set.of(GOING, UNKNOWN) : Set.of(GOING));
+        restartAll(Optional.empty());
 
         ApiClient.Answer made = branch(written, written + "_upgraded");
         assertEquals(201, made.status(), made::toString);
         assertEquals(transfers(written), transfers(written + "_upgraded"));
-    }
-
-    private void assertPostgres18IsRefused() {
-        ApiClient.Answer refused = cluster.api(MachineCluster.CONTROLS)
-                .post("/v2/tenants/bank/dbs", "{\"name\": \"on_18\", \"postgres_version\": 18}");
-        assertEquals(409, refused.status(), refused::toString);
-        assertTrue(
-                refused.body()
-                        .path("message")
-                        .asText()
-                        .startsWith("PostgreSQL 18 cannot be used until the upgrade is complete"),
-                refused::toString);
     }
 
     private ApiClient.Answer branch(String parent, String name) {
@@ -301,8 +268,8 @@ class ClusterIT {
         return number(database, "SELECT count(*) FROM ledger");
     }
 
-    /** @param told what a Gateway that goes tells its clients, each of them once */
-    private void restartAll(Optional<String> classPath, boolean lacksBranches, Set<String> told) throws Exception {
+    /** A Gateway that goes tells each of its clients so, once. */
+    private void restartAll(Optional<String> classPath) throws Exception {
         restarts++;
         try (Ledger one = openLedger("rolling" + restarts, MachineCluster.GATEWAY, MachineCluster.GATEWAY + 1);
                 Ledger other = openLedger("again" + restarts, MachineCluster.GATEWAY + 1, MachineCluster.GATEWAY)) {
@@ -328,17 +295,12 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
-                if (lacksBranches && machine == ROLLING.getFirst()) {
-                    assertPostgres18IsRefused();
-                    ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
-                    assertEquals(409, refused.status(), refused::toString);
-                }
             }
             for (Ledger ledger : List.of(one, other)) {
                 ledger.stop();
                 ledger.verify();
                 Map<String, Integer> failures = ledger.failures();
-                assertTrue(told.containsAll(failures.keySet()), failures::toString);
+                assertTrue(Set.of(GOING).containsAll(failures.keySet()), failures::toString);
                 // The clients and the auditor, by either Gateway.
                 int most = 2 * (CLIENTS + 1);
                 assertTrue(

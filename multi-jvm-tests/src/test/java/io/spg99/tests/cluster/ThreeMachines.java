@@ -106,7 +106,6 @@ final class ThreeMachines implements AutoCloseable {
 
     /** Types the manual's commands, and returns when all nodes are ready. */
     static ThreeMachines setUp(FailureDetector detector) throws Exception {
-        // Earlier releases, which some tests install, do not know the setting of the key file.
         return setUp(detector, false);
     }
 

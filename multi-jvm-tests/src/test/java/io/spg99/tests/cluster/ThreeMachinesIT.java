@@ -5,10 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.OlderRelease;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
-import io.spg99.tests.InstalledTools;
 import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,24 +94,13 @@ class ThreeMachinesIT {
     @LongRunning
     @Order(4)
     void whenTheClusterIsUpgradedFromThePreviousRelease_thenNothingIsLost() throws Exception {
-        Upgrade.backAndForth(cluster, InstalledTools.previousRelease(), "previous");
+        Upgrade.backAndForth(cluster);
     }
 
     @Test
     @LongRunning
-    @OlderRelease
-    @Order(4)
-    void whenTheClusterIsUpgradedFromFormatSix_thenNothingIsLost() throws Exception {
-        Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatSix(), "sixth");
-    }
-
-    /** This step must precede the first standby, whose format that release refuses. */
-    @Test
-    @LongRunning
-    @OlderRelease
     @Order(5)
-    void whenTheClusterIsUpgradedFromFormatThreeAndGetsASecondGroup_thenNothingIsLost() throws Exception {
-        Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatThree(), "upgraded");
+    void whenTheClusterGetsASecondGroup_thenNothingIsLost() throws Exception {
         new SecondGroup(cluster).addUseAndRemove();
     }
 

@@ -3,6 +3,8 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.tests.DocumentedSettings;
+import io.spg99.tests.InstalledTools;
 import io.spg99.tests.StockBuilds;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.Program;
@@ -32,21 +34,30 @@ final class Upgrade {
         this.commands = TypedCommand.below("upgrades.md", "## Upgrade a cluster");
     }
 
-    /** Gives all machines an earlier release and then this build, while clients use any Gateway that runs. */
-    static void backAndForth(ThreeMachines cluster, String release, String database) throws Exception {
+    /**
+     * Gives all machines the previous release and then this build, while clients use any Gateway that runs. The settings
+     * that are made in between must stay.
+     */
+    static void backAndForth(ThreeMachines cluster) throws Exception {
         assumeTrue(StockBuilds.TESTED == 17, "earlier releases cannot join a cluster that has databases on 18");
-        List<Upgrade> upgrades =
-                List.of(new Upgrade(cluster, Optional.of(release)), new Upgrade(cluster, Optional.empty()));
-        try (Ledger ledger = cluster.startLedger(database, 1, 2, 3)) {
-            for (Upgrade upgrade : upgrades) {
-                for (int machine : ThreeMachines.ALL) {
-                    upgrade.stop(machine);
-                    upgrade.installAndStart(machine);
-                    ledger.awaitProgress(20);
-                }
-            }
-            cluster.finish(ledger, database);
+        Upgrade back = new Upgrade(cluster, Optional.of(InstalledTools.previousRelease()));
+        Upgrade forth = new Upgrade(cluster, Optional.empty());
+        try (Ledger ledger = cluster.startLedger("previous", 1, 2, 3)) {
+            back.changeEachMachine(ledger);
+            DocumentedSettings.set(cluster.api(1));
+            forth.changeEachMachine(ledger);
+            DocumentedSettings.assertUnchangedAndRemove(
+                    ThreeMachines.ALL.stream().map(cluster::api).toList());
+            cluster.finish(ledger, "previous");
             assertTrue(Set.of(GOING).containsAll(ledger.failures().keySet()), ledger.failures()::toString);
+        }
+    }
+
+    private void changeEachMachine(Ledger ledger) throws IOException, InterruptedException {
+        for (int machine : ThreeMachines.ALL) {
+            stop(machine);
+            installAndStart(machine);
+            ledger.awaitProgress(20);
         }
     }
 

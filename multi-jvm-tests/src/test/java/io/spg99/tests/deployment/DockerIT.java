@@ -9,8 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.OlderRelease;
-import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
@@ -217,20 +215,11 @@ class DockerIT {
         laptop.run(project + "docker compose down --volumes");
     }
 
-    /** With the second path, release 0.3.0 has written to an anonymous volume, which Compose hands to the new container. */
     @Test
     @LongRunning
-    @OlderRelease
-    void theDataOfEarlierImagesOpens(TestReporter progress) throws IOException {
-        assertDataOpens(Packages.imageOfFormatNine(), Packages.FORMAT_NINE, progress);
-        // This image takes minutes to build.
-        if (Rounds.all()) {
-            progress.publishEntry("The previous release's image is being built.");
-            assertDataOpens(Packages.previousImage(), Packages.PREVIOUS, progress);
-        }
-    }
-
-    private void assertDataOpens(Path image, String tag, TestReporter progress) throws IOException {
+    void theDataOfThePreviousImageOpens(TestReporter progress) throws IOException {
+        Path image = Packages.previousImage();
+        String tag = Packages.PREVIOUS;
         progress.publishEntry("The image is built: " + image);
         lab.share(image, tag + ".archive");
         laptop.start("docker load --input /share/%s.archive; docker tag spg99:%s spg99"

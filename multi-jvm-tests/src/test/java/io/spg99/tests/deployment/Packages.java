@@ -25,9 +25,6 @@ final class Packages {
     /** The tag of the previous release's image. */
     static final String PREVIOUS = "0.0.0-previous";
 
-    /** The tag of the image of release 0.3.0. */
-    static final String FORMAT_NINE = "0.0.0-format-9";
-
     /** An image has a gigabyte, and its build installs packages, and runs the platform. */
     static final Duration IMAGE_LIMIT = Limits.HANG.multipliedBy(6);
 
@@ -83,40 +80,28 @@ final class Packages {
         return InstalledTools.directory("image-base/root.tar");
     }
 
-    static Path previousImage() throws IOException {
-        return earlierImage("previous", PREVIOUS, "build_image \"$sources/distribution\" $tag");
-    }
-
-    /** That release makes its image without a Dockerfile. */
-    static Path imageOfFormatNine() throws IOException {
-        return earlierImage(
-                "format-9",
-                FORMAT_NINE,
-                "sh \"$sources/distribution/image/build.sh\" $tag 2026-01-01T00:00:00Z \"$PWD\"");
-    }
-
     /**
-     * Builds a release's image from its own scripts and jars. Only its command-line client is that of this build, because
-     * {@code .ci/install} builds no other.
+     * Builds the previous release's image from its own scripts and jars. Only its command-line client is that of this
+     * build, because {@code .ci/install} builds no other.
      */
-    private static synchronized Path earlierImage(String release, String tag, String command) throws IOException {
-        Path sources = InstalledTools.directory("releases/" + release + "-sources");
+    static synchronized Path previousImage() throws IOException {
+        Path sources = previousSources();
         assumeTrue(
-                Files.isDirectory(sources) && Files.isDirectory(sources.resolveSibling(release)),
-                "the release " + release + " is missing: run .ci/install");
-        Path image = Prepared.directory(release + "-container")
+                Files.isDirectory(sources) && Files.isDirectory(sources.resolveSibling("previous")),
+                "the previous release is missing: run .ci/install");
+        Path image = Prepared.directory("previous-container")
                 .orElseThrow()
                 .resolve(Files.getLastModifiedTime(sources).toMillis() + ".archive");
         if (Files.notExists(image)) {
             build(image, """
-                    sources=$RELEASES/%1$s-sources tag=%2$s
+                    sources=$RELEASES/previous-sources tag=%s
                     mkdir spg99
                     tar -xzf "$ARCHIVE" -C spg99 --strip-components=1 --wildcards '*/client/*'
-                    cp -R "$RELEASES/%1$s/lib" "$sources/spg99" spg99
+                    cp -R "$RELEASES/previous/lib" "$sources/spg99" spg99
                     echo $tag >spg99/RELEASE
                     tar -c --mode=go=rX spg99 | gzip --fast >spg99-$tag.tar.gz
-                    %3$s
-                    """.formatted(release, tag, command));
+                    build_image "$sources/distribution" $tag
+                    """.formatted(PREVIOUS));
         }
         return image;
     }

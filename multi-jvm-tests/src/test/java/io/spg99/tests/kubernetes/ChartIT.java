@@ -4,17 +4,14 @@ import static io.spg99.tests.kubernetes.Workstation.part;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.node.SettingsFile;
 import io.spg99.testing.rules.Slow;
-import io.spg99.tests.InstalledTools;
 import io.spg99.tests.kubernetes.NetworkRules.Address;
 import io.spg99.tests.kubernetes.NetworkRules.Pod;
 import java.io.IOException;
@@ -316,66 +313,44 @@ class ChartIT {
         return identities;
     }
 
-    /** Returns the specs of the StatefulSets, without the checksum, which depends on the namespace. */
-    private static List<JsonNode> specs(String namespace) {
-        List<JsonNode> specs = plane.list(namespace, "statefulsets").values().stream()
-                .map(set -> set.path("spec"))
-                .toList();
-        specs.forEach(spec -> ((ObjectNode) spec.at("/template/metadata")).remove("annotations"));
-        return specs;
-    }
-
     @Test
-    void theObjectsOfTheEarlierManifestsMoveToTheChartWithTheirVolumes() throws Exception {
-        Path manifests = InstalledTools.directory("releases/manifests");
-        assumeTrue(Files.isDirectory(manifests), "the earlier manifests are missing: run .ci/install");
-        String namespace = plane.createNamespace("earlier");
-        workstation.kubectl(namespace, "apply", "--filename=" + manifests).success();
-        SortedMap<String, JsonNode> pods = awaitPlaced(namespace, PODS - 1);
+    void anUpgradeKeepsTheObjectsAndTheirVolumes() throws Exception {
+        String namespace = plane.createNamespace("upgraded");
+        workstation.helm(namespace, INSTALL, BUCKET).success();
+        SortedMap<String, JsonNode> pods = awaitPlaced(namespace, PODS);
         pods.values().forEach(pod -> plane.report(pod, "Running", true, true));
         Map<String, Map<String, String>> before = new TreeMap<>();
         for (String resource : List.of("statefulsets", "persistentvolumeclaims", "services", "secrets")) {
             before.put(resource, identities(namespace, resource));
         }
 
-        String values = BUCKET + ",objectStorage.existingSecret=spg99-object-storage,pageserver.replicas=1";
-        String adopt = INSTALL + " --take-ownership --server-side=false";
         workstation
-                .helm(namespace, adopt, values, "safekeeper.volume.size=200Gi")
+                .helm(namespace, INSTALL, BUCKET, "safekeeper.volume.size=200Gi")
                 .assertRefusal("safekeeper.volume.size must be \"100Gi\"");
-        workstation.helm(namespace, adopt, values).success();
+        workstation.helm(namespace, INSTALL, BUCKET, "image.tag=2.0.0").success();
 
         before.forEach((resource, objects) ->
                 assertTrue(identities(namespace, resource).entrySet().containsAll(objects.entrySet()), resource));
-        String fresh = plane.createNamespace("fresh");
-        workstation.helm(fresh, INSTALL, values).success();
-        assertEquals(specs(fresh), specs(namespace));
 
-        // The pod that the rollout replaces first gets the chart's image and its former volume.
+        // The pod that the rollout replaces first gets the new image and its former volume.
         plane.await("the rollout begins")
                 .until(() -> part(plane.list(namespace, "pods"), "spg99-control-2", "/metadata")
                         .has("deletionTimestamp"));
         plane.remove(namespace, "spg99-control-2");
-        SortedMap<String, JsonNode> after = awaitPlaced(namespace, PODS - 1);
-        assertFalse(part(after, "spg99-control-2", "/spec/containers/0/image")
+        SortedMap<String, JsonNode> after = awaitPlaced(namespace, PODS);
+        assertTrue(part(after, "spg99-control-2", "/spec/containers/0/image")
                 .asText()
-                .endsWith(":latest"));
+                .endsWith(":2.0.0"));
         assertEquals(
                 List.of("data-spg99-control-2"),
                 part(after, "spg99-control-2", "/spec/volumes").findValuesAsText("claimName"));
         assertEquals(before.get("persistentvolumeclaims"), identities(namespace, "persistentvolumeclaims"));
 
-        // A Safekeeper keeps running until the one after it is ready. If its container restarts, it reads the new file
-        // with its former variables.
+        // A Safekeeper keeps running until the one after it is ready.
         JsonNode safekeeper = Objects.requireNonNull(after.get("spg99-safekeeper-2"));
         assertEquals(part(pods, "spg99-safekeeper-2", "/metadata/uid"), safekeeper.at("/metadata/uid"));
         assertFalse(safekeeper.path("metadata").has("deletionTimestamp"));
         assertEquals("sk2", settings(safekeeper).getString("safekeeper.id"));
-
-        // A later change needs no further option.
-        workstation
-                .helm(namespace, INSTALL, values, "image.tag=2.0.0,compute.replicas=3")
-                .success();
     }
 
     @Test

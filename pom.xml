@@ -49,14 +49,14 @@
     <spotless.version>3.12.0</spotless.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <error-prone.version>2.52.0</error-prone.version>
-    <error-prone.plugin>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config ${error-prone.files} ${error-prone.severity}</error-prone.plugin>
-    <!-- .ci/quick sets this to an option that leaves out unchanged files. -->
-    <error-prone.files/>
+    <error-prone.plugin>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config ${error-prone.severity}</error-prone.plugin>
     <error-prone.severity/>
     <nullaway.version>0.14.3</nullaway.version>
     <spotless.goal>check</spotless.goal>
-    <!-- These select the tests of a plain "mvn verify". The profiles "all", "release" and "long" change them. -->
-    <test.excluded.tags>slow,long</test.excluded.tags>
+    <!-- These select the tests of a plain "mvn verify". The profiles "ci", "all", "release" and "long" change them. -->
+    <test.tags>!slow</test.tags>
+    <!-- -Dsuite=faults narrows the tests of a profile to one suite. -->
+    <suite>any() | none()</suite>
     <spg99.long>false</spg99.long>
     <unit.tests.phase>test</unit.tests.phase>
     <slow.tests.phase>none</slow.tests.phase>
@@ -74,7 +74,7 @@
     <!-- .ci/install puts what tests need beyond Debian's packages here. -->
     <spg99.tools>${env.HOME}/.cache/spg99-tests</spg99.tools>
     <test.programs>${spg99.tools}/bin</test.programs>
-    <!-- CI sets this: a skipped test then fails the build. It also activates the profile "ci". -->
+    <!-- CI sets this: a skipped test then fails the build. It also activates the profile "keep-going". -->
     <spg99.ci>false</spg99.ci>
     <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
     <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine.
@@ -473,7 +473,7 @@
             <trimStackTrace>false</trimStackTrace>
             <!-- Tests wait most of the time. -->
             <forkCount>2</forkCount>
-            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <groups>(${test.tags}) &amp; (${suite})</groups>
             <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <environmentVariables>
               <PATH>${test.programs}:${env.PATH}</PATH>
@@ -503,7 +503,7 @@
                 <goal>test</goal>
               </goals>
               <configuration>
-                <groups>postgres-18</groups>
+                <groups>postgres-18 &amp; (${test.tags}) &amp; (${suite})</groups>
                 <forkCount>1</forkCount>
                 <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                 <reportNameSuffix>postgres-18</reportNameSuffix>
@@ -521,7 +521,7 @@
           <configuration>
             <argLine>${test.jvm.args}</argLine>
             <trimStackTrace>false</trimStackTrace>
-            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <groups>(${test.tags}) &amp; (${suite})</groups>
             <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <environmentVariables>
               <PATH>${test.programs}:${env.PATH}</PATH>
@@ -701,10 +701,20 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pall: also the tests marked @Slow. -->
+      <!-- mvn verify -Pci: also the slow tests that are marked @Ci. -->
+      <id>ci</id>
+      <properties>
+        <test.tags>!slow | (ci &amp; !long)</test.tags>
+        <spg99.train>true</spg99.train>
+        <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
+        <test.workers>3</test.workers>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Pall: also all eight suites of slow tests. -->
       <id>all</id>
       <properties>
-        <test.excluded.tags>long</test.excluded.tags>
+        <test.tags>!long</test.tags>
         <spg99.train>true</spg99.train>
         <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
         <test.workers>3</test.workers>
@@ -714,7 +724,7 @@
       <!-- mvn verify -Prelease: also the tests marked @LongRunning, in their short forms. -->
       <id>release</id>
       <properties>
-        <test.excluded.tags/>
+        <test.tags>any() | none()</test.tags>
         <spg99.train>true</spg99.train>
         <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
         <test.workers>3</test.workers>
@@ -727,7 +737,7 @@
       <!-- mvn verify -Plong: every test, with all its rounds. It takes hours. -->
       <id>long</id>
       <properties>
-        <test.excluded.tags/>
+        <test.tags>any() | none()</test.tags>
         <spg99.long>true</spg99.long>
         <test.tls/>
         <spg99.train>true</spg99.train>
@@ -794,7 +804,7 @@
     </profile>
     <profile>
       <!-- The build goes on after a finding or a failed test, and report-faults.sh lists them all afterwards. -->
-      <id>ci</id>
+      <id>keep-going</id>
       <activation>
         <property>
           <name>spg99.ci</name>
@@ -807,9 +817,6 @@
         <maven.test.failure.ignore>true</maven.test.failure.ignore>
         <!-- A test JVM that hangs still ends its module. By this phase, the module has the jar that later ones need. -->
         <unit.tests.phase>integration-test</unit.tests.phase>
-        <!-- Most modules have none of the chosen tests. -->
-        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
         <!-- The scripts run the formatter's check on its own. -->
         <spotless.check.skip>true</spotless.check.skip>
       </properties>

@@ -1,4 +1,4 @@
-# This workflow has passed actionlint, but has never run.
+# This workflow has never run.
 name: Build
 
 on: [push, pull_request]
@@ -38,7 +38,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4]
+        steps: [readme static-checks image deployment, sql control console, storage client, faults, cluster]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     # The tests need root on Debian 12, and create namespaces. Their overlays cannot lie on the container's own overlay.
@@ -49,7 +49,7 @@ jobs:
     steps:
       - name: Install Git and Maven
         run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git maven
-      # The tests build earlier releases from the history.
+      # The tests build the previous release from the history.
       - uses: actions/checkout@v5
         with: {fetch-depth: 0}
       - uses: actions/setup-java@v5
@@ -59,14 +59,14 @@ jobs:
         with: {node-version: "26"}
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
-      - name: Run this part of the tests
+      - name: Run these steps
         run: |
           git config --global --add safe.directory '*'
-          .ci/release --part ${{ matrix.part }}/4 --minutes 270 --record release-record
+          .ci/release --record release-record ${{ matrix.steps }}
       - if: always()
         uses: actions/upload-artifact@v7
         with:
-          name: release-record-${{ matrix.part }}
+          name: release-record-${{ strategy.job-index }}
           path: release-record
 
   packages:

@@ -130,7 +130,7 @@ class EachOutcomeTest extends EachFixture {
 
     /** The same command would repeat a run that has failed, although it has committed. */
     @Test
-    @Slow
+    @Slow.Client
     void anOpenInputWithoutDataFailsNoLongRunIfNoGatewayReports() throws IOException {
         shop.reportsLogins = false;
         String[] words = FakeCustomers.words("shop/*", "cat").toArray(String[]::new);

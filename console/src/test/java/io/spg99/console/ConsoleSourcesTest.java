@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The JavaScript is right as far as can be told without running it. */
-@Slow
+@Slow.Console
+@Ci
 class ConsoleSourcesTest {
 
     static final Path SOURCES = Path.of("src/main/resources/io/spg99/console").toAbsolutePath();

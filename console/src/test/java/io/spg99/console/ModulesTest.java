@@ -3,6 +3,7 @@ package io.spg99.console;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests in {@code src/test/js}, of the modules that need no browser. */
-@Slow
+@Slow.Console
+@Ci
 class ModulesTest {
 
     @ParameterizedTest

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The operator adopts and deletes timelines that no database uses. The test gets them without a recovery: it deletes a
  * tenant, and puts the objects of its databases back into the bucket.
  */
-@Slow
+@Slow.Storage
 @ExtendWith(SharedDev.class)
 class AdoptionIT {
 

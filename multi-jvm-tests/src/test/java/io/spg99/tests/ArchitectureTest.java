@@ -114,7 +114,7 @@ class ArchitectureTest {
             new MavenModule("benchmarks", "bench tests.process", NODE),
             new MavenModule("database-settings", "settings", ""),
             new MavenModule("client", "client..", "database-settings"),
-            new MavenModule("test-rules", "testing.rules testing.selection", ""),
+            new MavenModule("test-rules", "testing.rules", ""),
             new MavenModule("test-support", "testing", "postgres-runtime"));
 
     @ArchTest

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What the audit log says about the command line and about SQL that really runs. {@code AuditTest} has the rest. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class AuditIT {
 

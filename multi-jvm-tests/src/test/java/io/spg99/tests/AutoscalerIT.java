@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Nobody asks for anything: load alone moves a database up, idleness down and to sleep. */
-@Slow
+@Slow.Control
 @Isolated
 class AutoscalerIT {
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * A copy has what its passes report. The stopped Pageserver and the damaged objects share one cluster and one recovery.
  * {@code CopyVerificationTest} damages one object at a time.
  */
-@Slow
+@Slow.Storage
 @Isolated
 class BackupCopyIT {
 

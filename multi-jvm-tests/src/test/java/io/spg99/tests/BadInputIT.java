@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Bad requests get clear errors, and half-open connections take little memory. {@code BrokenPacketsTest} has the rest. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class BadInputIT {
 

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-@Slow
+@Slow.Storage
 @Isolated
 class BulkLoadIT {
 

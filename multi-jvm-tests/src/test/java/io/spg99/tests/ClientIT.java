@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code ./spg99} as a client of a running platform: in a pipe, as scripts have it, and in a terminal, as people do. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class ClientIT {
 

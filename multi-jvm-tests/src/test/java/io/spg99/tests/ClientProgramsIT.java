@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** PostgreSQL's own client programs through the Gateway; each test needs its program on the path. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class ClientProgramsIT {
 

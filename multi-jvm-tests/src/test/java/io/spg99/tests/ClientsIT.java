@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Drivers and frameworks, given nothing but what {@code dev} prints: each makes a table by a migration and fills it; the database
  * sleeps; it finds its rows, migrates again and adds one. A client that is not installed is skipped.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class ClientsIT {
 

@@ -13,6 +13,7 @@ import io.spg99.storage.agent.Statements;
 import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.socket.SocketSecret;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.OrdinaryUser;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.function.Executable;
  * A platform without root, where one system user owns the servers, the keys and the settings. A superuser's session
  * stands for a flaw in PostgreSQL. It gets the same tasks with and without confinement.
  */
-@Slow
+@Slow.Sql
+@Ci
 class ConfinementIT {
     private static final String DENIED = "42501";
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Each connection string of {@code spg99 dsn} and of the Console works as printed, in the client that it names. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConnectionStringsIT {

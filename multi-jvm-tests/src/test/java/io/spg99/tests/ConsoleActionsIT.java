@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The Console does only what the user has seen and chosen. */
-@Slow
+@Slow.Console
 @ExtendWith(SharedDev.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** People sign in to the Console with a real browser and a real OpenID provider. */
-@Slow
+@Slow.Console
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConsoleSignInIT {
@@ -254,6 +255,7 @@ class ConsoleSignInIT {
     }
 
     @Test
+    @Ci
     void givenAPersonWithAnOpenSession_whenTheOperatorEndsTheirAccess_thenNothingOfTheirsWorks() throws Exception {
         signIn(SHOP, "leaver", "readers");
         String url = shownUrl();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The tab Settings upgrades a database. {@link MajorUpgradeIT} checks what an upgrade keeps. */
-@Slow
+@Slow.Console
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConsoleUpgradeIT {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The API's streamed export and import, above all when something fails half-way. */
 @ExtendWith(SharedDev.class)
-@Slow
+@Slow.Console
 class CsvIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

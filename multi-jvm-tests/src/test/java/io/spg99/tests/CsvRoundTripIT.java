@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the Console's modules in Node against a real database, which takes far less CPU time than a browser. */
-@Slow
+@Slow.Console
+@Ci
 @ExtendWith(SharedDev.class)
 class CsvRoundTripIT {
 

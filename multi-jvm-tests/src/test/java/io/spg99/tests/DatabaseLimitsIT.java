@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Limits that are set through the API reach every writer of a database. WriteLimitsTest has the single statements. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class DatabaseLimitsIT {
 

@@ -25,7 +25,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Walks every declared setting through each way to set it, reset it and keep it. */
-@Slow
+@Slow.Control
 class DatabaseSettingsIT {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tools that create, copy, list and drop databases work with nothing but a tenant's login. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class DatabaseToolsIT {
 

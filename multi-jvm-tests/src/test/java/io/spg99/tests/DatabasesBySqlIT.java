@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.sql.Connection;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A session creates, lists, changes and drops the other databases of its tenant, and no others. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class DatabasesBySqlIT {
 
@@ -502,6 +503,7 @@ class DatabasesBySqlIT {
     }
 
     @Test
+    @Ci
     void givenABranchsPasswordAnotherRoleOrAReadOnlySession_whenItAsks_thenNothingIsCreatedCopiedOrDropped()
             throws SQLException {
         tenant.execute("app", "CREATE DATABASE managed", "CREATE ROLE maker LOGIN PASSWORD 'secret-1'");

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The usual extensions, from Debian 13's packages. The platform sees those in /usr, above this machine's own files. */
-@Slow
+@Slow.Deployment
 class DebianExtensionsIT {
 
     private static final Path PACKAGES = InstalledTools.directory("debian-extensions/usr");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** What {@code ./spg99 dev} promises about itself: files, ports, signals, and what is left behind. */
-@Slow
+@Slow.Deployment
 @Isolated
 class DevContractIT {
 

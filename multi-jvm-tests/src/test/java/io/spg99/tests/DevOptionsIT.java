@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What the options of {@code ./spg99 dev} do. */
-@Slow
+@Slow.Deployment
 class DevOptionsIT {
 
     private Path directory;

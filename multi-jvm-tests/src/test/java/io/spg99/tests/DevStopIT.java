@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** SIGINT and SIGTERM end everything within 10 s, also if something hangs. A removal from the cluster does not end it. */
-@Slow
+@Slow.Deployment
 @Isolated
 class DevStopIT {
 

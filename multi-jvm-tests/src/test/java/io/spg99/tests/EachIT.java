@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code spg99 each} needs from a real platform. The client's own tests have its rules. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class EachIT {
 

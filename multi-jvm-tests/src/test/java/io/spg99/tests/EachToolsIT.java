@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Cli.Outcome;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code spg99 each} with real migration tools, with a platform that restarts, and with major upgrades. */
 @LongRunning
+@Slow.Client
 class EachToolsIT {
 
     private static final Path SOURCES =

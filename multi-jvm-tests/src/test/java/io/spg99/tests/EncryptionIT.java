@@ -13,6 +13,7 @@ import io.spg99.storage.encryption.EncryptedStore;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The commands of docs/operations/encryption.md and encrypt-a-platform.md, on {@code dev}. */
-@Slow
+@Slow.Storage
 class EncryptionIT {
 
     private static final String APP = "/v2/tenants/demo/dbs/app";
@@ -99,6 +100,7 @@ class EncryptionIT {
     }
 
     @Test
+    @Ci
     void givenAnEncryptedPlatform_thenNoObjectShowsItsData_andTheCopyAndTheSavedKeysRecoverIt() throws Exception {
         BucketRecovery platform = new BucketRecovery(data, withKeys);
         Path copy = recovered.resolve("objects");

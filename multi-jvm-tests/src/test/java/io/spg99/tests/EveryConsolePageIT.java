@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Each page of the Console has its address and its title, and works with a keyboard, on a phone and in both themes. */
-@Slow
+@Slow.Console
 @ExtendWith(SharedDev.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
@@ -124,6 +125,7 @@ class EveryConsolePageIT {
     }
 
     @Test
+    @Ci
     void everyPageOpensAtItsAddressAndWorksForEverybody() {
         Set<String> linked = new TreeSet<>();
         for (Page page : PAGES) {
@@ -177,6 +179,7 @@ class EveryConsolePageIT {
     }
 
     @Test
+    @Ci
     void givenNoProvider_whenTheConsoleHasAskedForProviders_thenItOffersNoSignIn() {
         Awaitility.await("the answers about providers")
                 .until(() -> browser.run("""

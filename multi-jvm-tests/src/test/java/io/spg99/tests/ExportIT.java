@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code spg99 db export}. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class ExportIT {
 

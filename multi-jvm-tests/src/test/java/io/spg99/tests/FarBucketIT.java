@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.BucketRequest;
 import io.spg99.tests.process.DevProcess;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** What a wake asks of an S3 bucket. The tests count requests; {@code ./spg99 bench remote} measures times. */
-@Slow
+@Slow.Storage
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FarBucketIT {
@@ -165,6 +166,7 @@ class FarBucketIT {
 
     @Test
     @Order(4)
+    @Ci
     void givenNoPageService_whenADatabaseWakes_thenItWaitsForFewRoundTrips() throws Exception {
         sleep();
         dev.stop();

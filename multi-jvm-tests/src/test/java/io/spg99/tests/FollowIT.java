@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code spg99 db import --follow} and {@code spg99 db cutover}. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class FollowIT {
 
@@ -202,6 +203,7 @@ class FollowIT {
     }
 
     @Test
+    @Ci
     void givenRowsThatReplicationDoesNotCarryAndAnIdleClient_thenTheCutoverLosesNoWrite() throws Exception {
         SourceServer source = SourceServer.shared(17);
         String database = "renewed";

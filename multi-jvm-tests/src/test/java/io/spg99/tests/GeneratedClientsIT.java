@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The API's description is good enough for a program to write clients from it, which compile and work. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class GeneratedClientsIT {
 

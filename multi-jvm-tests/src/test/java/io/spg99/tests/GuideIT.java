@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Every command and statement in the blocks of {@code docs/guide} succeeds, and prints what the page shows. Each page
  * runs in one shell, with tenants of its own. {@code -Dspg99.pages=REGEX} selects pages by the names of their files.
  */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class GuideIT {
 

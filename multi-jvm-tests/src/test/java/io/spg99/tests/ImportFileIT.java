@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code spg99 db import} from dump files. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class ImportFileIT {
 

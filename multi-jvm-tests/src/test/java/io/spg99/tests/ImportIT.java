@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code spg99 db import} from running servers. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class ImportIT {
 
@@ -309,6 +310,7 @@ class ImportIT {
     }
 
     @Test
+    @Ci
     void givenAKilledImport_thenNothingLooksCompleteAndARetryStartsOver() throws Exception {
         SourceServer source = SourceServer.shared(17);
         createStalling(source, "killed");
@@ -380,6 +382,7 @@ class ImportIT {
     }
 
     @Test
+    @Ci
     void givenAChangedValueWithAnEqualRowCount_thenTheImportFailsAndNamesTheTable() throws Exception {
         SourceServer source = SourceServer.shared(17);
         source.createDatabase("altered", "");

@@ -22,7 +22,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** The scrubber finds damage in the bucket of a sleeping database, and an operator repairs it. */
-@Slow
+@Slow.Storage
 class IntegrityIT {
 
     private static final String SHOP = "/v2/tenants/demo/dbs/shop";

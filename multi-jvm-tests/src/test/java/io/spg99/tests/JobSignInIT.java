@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.testing.rules.TestProxy;
 import io.spg99.tests.Cli.Outcome;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** CI jobs sign in with the command line and a provider on loopback, and an operator manages their grants. */
-@Slow
+@Slow.Control
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobSignInIT {
 
@@ -117,6 +118,7 @@ class JobSignInIT {
 
     /** Each push is a job of its own, whose key must find the branch that an earlier key has created. */
     @Test
+    @Ci
     void theGuideToBranchesInCiWorksWithoutAStoredSecret() throws Exception {
         List<String> blocks = Pattern.compile("(?s)```sh\n(.*?)```")
                 .matcher(Files.readString(Path.of("../docs/guide/branches-in-ci.md")))
@@ -151,6 +153,7 @@ class JobSignInIT {
     }
 
     @Test
+    @Ci
     void givenAJobWithAnOpenSession_whenItIsRevoked_thenTheSessionEndsAndNoTokenIsInALog() throws Exception {
         run("db create demo/nightly").good();
         run("grant create nightly --provider github --claim repository_id=4712 --tenant demo --sql read")

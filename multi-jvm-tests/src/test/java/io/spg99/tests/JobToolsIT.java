@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the API and the commands show scheduled jobs, and how imports, exports and copies carry them. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class JobToolsIT {
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 /** Scheduled jobs on a whole platform. JobTablesTest and JobSchedulerTest have the single rules. */
-@Slow
+@Slow.Sql
 class JobsIT {
 
     private static final String DBS = "/v2/tenants/demo/dbs/";
@@ -101,6 +102,7 @@ class JobsIT {
     }
 
     @Test
+    @Ci
     void givenJobs_whenServersSleepMoveAndAreKilled_thenNoTimeRunsTwiceAndEachMissingOneIsRecorded() throws Exception {
         createWithJob("sleeper", "* * * * *");
         execute("sleeper", "SELECT cron.schedule('bad', '* * * * *', 'SELECT 1 / 0')");

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineProcess;
 import io.spg99.tests.process.PrintedDsn;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  */
 @LongRunning
 @Isolated
+@Slow.Cluster
 class JoinIT {
 
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Follows the guide to sign-in with a real Keycloak. It types the page's own commands, with other ports. */
-@Slow
+@Slow.Control
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class KeycloakIT {
 

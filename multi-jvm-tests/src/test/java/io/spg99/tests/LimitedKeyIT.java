@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A limited key sees no stored password, nothing that it gets outlives it, and a reader changes no row. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class LimitedKeyIT {
 
@@ -114,6 +115,7 @@ class LimitedKeyIT {
     }
 
     @Test
+    @Ci
     void noRouteShowsAStoredPassword_andNothingThatTheKeyHasGotOutlivesIt() throws Exception {
         shop.put("pr", "{\"from\":{\"database\":\"app\"}}");
         awaitCreated("pr");
@@ -245,6 +247,7 @@ class LimitedKeyIT {
     }
 
     @Test
+    @Ci
     void aReaderWithAllPermissionsChangesNoRowThroughTheApi() throws Exception {
         String key = newKey(ALL + ",'sql':'read'");
         String app = shop.path("app");

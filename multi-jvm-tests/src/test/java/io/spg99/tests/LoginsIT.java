@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
 
 /** Logins of an owner's roles through the Gateway, across a change of profile, a sleep and a branch. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class LoginsIT {
 
@@ -93,6 +94,7 @@ class LoginsIT {
     }
 
     @Test
+    @Ci
     void givenBarriersForEverybody_whenTheDatabaseHasSlept_thenOnlyTheOwnerHasAWayBackIn() throws Exception {
         assertEquals(
                 201,
@@ -143,6 +145,7 @@ class LoginsIT {
     }
 
     @Test
+    @Ci
     void givenABranch_thenItsPasswordOpensOnlyItAndOutlivesAReset() throws Exception {
         assertEquals(
                 201,

@@ -11,6 +11,7 @@ import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
 /** Upgrades on a real platform. {@code MajorUpgradeTest} has the rules of the seal. */
-@Slow
+@Slow.Control
 class MajorUpgradeIT {
 
     private static final String DATABASES = "/v2/tenants/demo/dbs";
@@ -217,6 +218,7 @@ class MajorUpgradeIT {
 
     /** Each restart resumes the same upgrade, which is then killed at its next step. CI takes two of the steps. */
     @Test
+    @Ci
     void aPlatformThatIsKilledAtEachStepOfAnUpgradeLosesNothing() throws Exception {
         create("{\"name\": \"shop\", \"postgres_version\": 17}");
         try (Ledger ledger = ledger()) {

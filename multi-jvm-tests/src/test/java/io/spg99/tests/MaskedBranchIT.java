@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Masked and schema-only branches of a parent that has a planted value wherever PostgreSQL keeps copies of rows. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class MaskedBranchIT {
 
@@ -155,6 +156,7 @@ class MaskedBranchIT {
     }
 
     @Test
+    @Ci
     void givenAMaskedBranch_whenItsOwnerSearchesByEveryRoute_thenThePlantedValueIsNowhere() throws Exception {
         cli.run("point", "create", cli.name(PARENT), "unmasked").good();
         cli.run("db", "branch", cli.name(PARENT), "masked", "--prepare", file(MASK))
@@ -322,6 +324,7 @@ class MaskedBranchIT {
     }
 
     @Test
+    @Ci
     void givenTriggersAndRulesThatCopyOrKeepRows_whenAScriptMasksThem_thenNoneFires_andTheBranchHasThemAll()
             throws Exception {
         branches.createEmpty("audited");

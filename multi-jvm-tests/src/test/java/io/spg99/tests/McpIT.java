@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The official TypeScript client uses {@code spg99 mcp}. The scenarios and their assertions are in {@code mcp.cjs}. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class McpIT {
 
@@ -34,6 +35,7 @@ class McpIT {
     }
 
     @Test
+    @Ci
     void givenReadOnlyMode_whenTheAgentTriesToWrite_thenNothingChanges() throws Exception {
         assertEquals(UNCHANGED, rowsAfter("readOnly", dev.get("api_key")));
     }
@@ -62,6 +64,7 @@ class McpIT {
     }
 
     @Test
+    @Ci
     void givenAReadersKey_whenWritesAreAllowed_thenTheAgentOnlyReads() throws Exception {
         JsonNode key = dev.api()
                 .post("/v2/keys", "{\"name\": \"mcp\", \"sql\": \"read\"}")

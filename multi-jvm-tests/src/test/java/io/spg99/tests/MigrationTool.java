@@ -11,7 +11,7 @@ import java.util.Map;
 
 /**
  * The migration tools in the guide's table, each with the smallest project that has one migration. A project finds its
- * database only as that table says. {@code .ci/install} installs the tools for a class that names this one.
+ * database only as that table says.
  */
 enum MigrationTool {
     KNEX("node_modules/.bin/knex migrate:latest") {

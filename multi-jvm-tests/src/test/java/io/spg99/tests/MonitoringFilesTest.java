@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
@@ -23,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Prometheus accepts the files in {@code monitoring/}, each alert fires and clears, and the manual explains it. */
-@Slow
+@Slow.Control
+@Ci
 class MonitoringFilesTest {
 
     private static final Path RULE_TESTS = Path.of("src/test/resources/monitoring/alerts-test.yml");

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator's tools read from a running platform: its metrics and its log. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class MonitoringIT {
 

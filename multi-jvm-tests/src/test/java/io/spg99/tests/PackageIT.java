@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The packages, as their users have them: on machines where nothing can be built. */
-@Slow
+@Slow.Deployment
 class PackageIT {
 
     private static final Pattern BUILDERS = Pattern.compile("mvn|java|javac|cc|c99|c89|.*gcc.*|.*clang.*");

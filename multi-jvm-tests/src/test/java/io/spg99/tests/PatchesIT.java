@@ -17,7 +17,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
 /** A whole platform stores scattered updates as patches, after it has recorded their format in its catalog. */
-@Slow
+@Slow.Storage
 class PatchesIT {
 
     @Test

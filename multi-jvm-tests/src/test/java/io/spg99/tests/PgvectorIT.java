@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A platform that runs conda-forge's PostgreSQL, which has pgvector and lz4. */
-@Slow
+@Slow.Sql
 class PgvectorIT {
 
     private static final String RANDOM_VECTOR = "(SELECT array_agg(random()) FROM generate_series(1, 16) WHERE n > 0)";

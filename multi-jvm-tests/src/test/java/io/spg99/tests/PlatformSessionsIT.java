@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The sessions and statements of the platform never look like those of a user. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class PlatformSessionsIT {
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A platform that gets conda-forge's PostgreSQL beside the bundled one while it runs. */
-@Slow
+@Slow.Control
 class PostgresBuildsIT {
 
     private static final String DATABASES = "/v2/tenants/demo/dbs";

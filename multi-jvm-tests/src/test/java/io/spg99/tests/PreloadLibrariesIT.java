@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The setting {@code preload_libraries} on a real platform, whose build has auto_explain and lacks pgaudit. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class PreloadLibrariesIT {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.postgresql.PGConnection;
 
 /** What a client of {@code read_dsn} sees, on the writer and on a replica. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class ReadDsnIT {
 

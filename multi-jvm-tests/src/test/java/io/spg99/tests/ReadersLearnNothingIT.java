@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.agent.Statements;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Plants marked values and passwords, and searches every route of the API and every catalog for them. */
-@Slow
+@Slow.Control
+@Ci
 @ExtendWith(SharedDev.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ReadersLearnNothingIT {

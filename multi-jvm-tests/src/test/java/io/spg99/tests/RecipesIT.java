@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The statements with which installation guides begin give a role the same rights here as on a stock server. */
-@Slow
+@Slow.Client
 @ExtendWith(SharedDev.class)
 class RecipesIT {
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
 /** A {@code dev} platform comes back from its bucket and its key file. {@code ThreeMachinesIT} recovers a cluster. */
-@Slow
+@Slow.Storage
 class RecoveryIT {
 
     private static final String DATABASES = "/v2/tenants/demo/dbs";
@@ -98,6 +99,7 @@ class RecoveryIT {
 
     /** Two masked branches take part, so that they need no recovery of their own. The first kill is for them. */
     @Test
+    @Ci
     void givenOnlyTheBucketAndTheKeys_whenRecovered_thenEverythingIsThereButTheLastSeconds(TestReporter reporter)
             throws Exception {
         Path copy = directory.resolve("second");

@@ -25,7 +25,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** Old history leaves the bucket, and what the window, branches and restore points need stays. */
-@Slow
+@Slow.Storage
 class RetentionIT {
 
     private static final String APP = "/v2/tenants/demo/dbs/app";

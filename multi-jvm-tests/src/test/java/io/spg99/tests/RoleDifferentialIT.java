@@ -5,6 +5,7 @@ import static io.spg99.tests.StockRoles.MANAGER;
 import static io.spg99.tests.StockRoles.POSTGRES;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.RoleStep.Query;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Sends random statements about roles and databases to SPG99 and to one stock server. Both must give the same SQLSTATE,
  * logins and rights, except for a {@link RoleDifference}. docs/internals/testing.md explains the system properties.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class RoleDifferentialIT {
 
@@ -67,6 +68,7 @@ class RoleDifferentialIT {
 
     /** Each seed is a test of its own, so that the hang detector sees the progress of a long run. */
     @TestFactory
+    @Ci
     Stream<DynamicTest> whenRandomStatementsRun_thenLoginsAndRightsAreThoseOfOneServer() {
         long first = Seed.get();
         if (Integer.getInteger(STEPS) != null) {

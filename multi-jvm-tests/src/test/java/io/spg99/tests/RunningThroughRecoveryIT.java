@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator recovers a platform that still runs, and whose client still commits. */
-@Slow
+@Slow.Storage
 class RunningThroughRecoveryIT {
 
     private static final int LEDGER_CLIENTS = 2;
@@ -58,6 +59,7 @@ class RunningThroughRecoveryIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Ci
     void givenARunningOrFrozenPlatform_whenRecovered_thenItAcknowledgesNoFurtherCommit(boolean frozen)
             throws Exception {
         Path oldData = directory.resolve("old");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Three Safekeepers in processes of their own, beside a program that stops and dies; what only they can see goes wrong. */
-@Slow
+@Slow.Cluster
 class SafekeeperProcessesIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");

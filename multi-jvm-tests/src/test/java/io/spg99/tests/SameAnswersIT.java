@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each role asks the same questions at a source and in its copy, and must get the same rows and errors. psql asks them,
  * because PgJDBC would bring its own time zone and date style.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class SameAnswersIT {
 

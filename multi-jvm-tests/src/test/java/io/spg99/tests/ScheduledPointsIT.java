@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * A real platform is started on the evenings of three later days. Its PostgreSQL servers keep the machine's clock, so
  * each commit is dated before all of these midnights. To the platform, such a start looks like one with a wrong clock.
  */
-@Slow
+@Slow.Control
 class ScheduledPointsIT {
 
     private static final String APP = "/v2/tenants/demo/dbs/app";

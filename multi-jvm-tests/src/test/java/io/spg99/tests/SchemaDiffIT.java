@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code spg99 db diff} and its route. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class SchemaDiffIT {
 

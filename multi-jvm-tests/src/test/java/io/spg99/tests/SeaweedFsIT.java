@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A platform whose bucket is on SeaweedFS loses everything else. */
-@Slow
+@Slow.Storage
 class SeaweedFsIT {
 
     private Path directory;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which databases a role reaches, and what a change of it does to them. {@link RecipesIT} has the usual ways to get one. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class SharedRolesIT {
 
@@ -341,6 +342,7 @@ class SharedRolesIT {
     }
 
     @Test
+    @Ci
     void givenARoleWithCreatedb_whenItManagesDatabases_thenOnlyItsOwnAndWithinTheLimits() throws SQLException {
         tenant.put("app", "{\"max_storage_bytes\":\"1GB\"}");
         tenant.put("unlimited", "{}");
@@ -438,6 +440,7 @@ class SharedRolesIT {
     }
 
     @Test
+    @Ci
     void givenARoleWithCreatedb_whenItsDatabasesRefuseAnAddress_thenPostgresDoesToo() throws SQLException {
         tenant.execute("app", "CREATE USER web CREATEDB PASSWORD 'pw'");
         assertEquals(OK, as("web", "pw", "postgres", "CREATE DATABASE second"));
@@ -525,6 +528,7 @@ class SharedRolesIT {
     }
 
     @Test
+    @Ci
     void givenBranchesAndAnotherTenant_whenTheyChangeRoles_thenNothingReachesASharedDatabase() throws SQLException {
         tenant.execute(
                 "postgres",
@@ -608,6 +612,7 @@ class SharedRolesIT {
     }
 
     @Test
+    @Ci
     void givenEndedLogins_whenTheDatabaseIsRestored_thenTheyStayEndedUntilTheOwnerEnablesThem() throws SQLException {
         List<String> roles = List.of("changed", "dropped", "expired", "locked");
         for (String role : roles) {
@@ -637,6 +642,7 @@ class SharedRolesIT {
     }
 
     @Test
+    @Ci
     void givenEndedLogins_whenABranchKeepsThePasswordsOfARestoredDatabase_thenItGetsThePresentOnes()
             throws SQLException {
         for (String role : List.of("changed", "dropped", "expired", "locked", "shared")) {
@@ -657,6 +663,7 @@ class SharedRolesIT {
     }
 
     @Test
+    @Ci
     void givenCopiesOfATemplate_whenLoginsEndInTheTemplate_thenTheyOpenNoCopy() throws SQLException {
         for (String role : List.of("changed", "dropped", "expired", "locked", "taken_over", "ended_in_copy")) {
             tenant.execute("app", "CREATE USER " + role + " PASSWORD 'old'");

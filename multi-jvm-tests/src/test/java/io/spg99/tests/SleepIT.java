@@ -2,6 +2,7 @@ package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.postgresql.PGConnection;
 
 /** What a database keeps, and what is done for it, when it is only ever awake for a moment. */
-@Slow
+@Slow.Control
+@Ci
 @ExtendWith(SharedDev.class)
 class SleepIT {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The life of logical slots that are used through SQL, on a platform with a short retention and a small limit. */
-@Slow
+@Slow.Sql
 class SlotsIT {
 
     private static final String APP = "/v2/tenants/demo/dbs/app";

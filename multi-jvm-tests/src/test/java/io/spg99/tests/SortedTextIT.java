@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A database with a locale has its order in every server and every copy. PostgresBuildsIT moves and recovers one. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class SortedTextIT {
 

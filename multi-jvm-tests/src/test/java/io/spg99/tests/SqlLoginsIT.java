@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
 
 /** SQL logins that end, from the API and the command line to PostgreSQL. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class SqlLoginsIT {
 
@@ -158,6 +159,7 @@ class SqlLoginsIT {
     }
 
     @Test
+    @Ci
     void aReaderChangesNoRow_whateverItsLoginAsksFor() throws Exception {
         JsonNode reader = login(READ);
         for (String options : List.of(
@@ -311,6 +313,7 @@ class SqlLoginsIT {
     }
 
     @Test
+    @Ci
     void aLoginOpensOnlyItsOwnDatabase_andCreatesNone() throws Exception {
         tenant.put("other", "{}");
         JsonNode owner = login("{}");
@@ -327,6 +330,7 @@ class SqlLoginsIT {
     }
 
     @Test
+    @Ci
     void openSessionsEndAtTheExpiry_andAfterARevocationOfTheLoginOrItsKey() throws Exception {
         JsonNode key = key("\"permissions\":[\"can_create_db\"]");
         JsonNode ofKey = login(with(key), "app", READ);

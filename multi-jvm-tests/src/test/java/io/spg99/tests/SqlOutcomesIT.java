@@ -43,7 +43,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Every answer of SQL over HTTP says what really happened. Random requests run through each route in one schema, and
  * through psql in another. The answer must agree with psql's, and with what the tables hold afterwards.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedDev.class)
 class SqlOutcomesIT {
 

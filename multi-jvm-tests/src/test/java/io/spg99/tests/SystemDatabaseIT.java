@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What the platform knows is where its databases are: older data directories, backups and losses. */
-@Slow
+@Slow.Control
 class SystemDatabaseIT {
 
     /** All that a backup of a platform is. */

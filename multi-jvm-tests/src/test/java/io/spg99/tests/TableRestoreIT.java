@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.base.text.Quoting;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code spg99 db restore --table} and its routes. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class TableRestoreIT {
 
@@ -76,6 +77,7 @@ class TableRestoreIT {
     }
 
     @Test
+    @Ci
     void givenAWrongDelete_whenTheTableIsRestored_thenTheCopyIsExactAndPrivateAndLaterWritesStay() throws Exception {
         databases.create("sales", """
                 CREATE TYPE mood AS ENUM ('good'); CREATE TABLE customer (id int PRIMARY KEY);

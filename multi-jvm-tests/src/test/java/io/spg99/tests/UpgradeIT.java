@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A data directory goes from the previous release to this build and back. {@code FrozenDataIT} opens older ones. */
-@Slow
+@Slow.Deployment
 class UpgradeIT {
 
     private Path directory;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A database that wakes, answers and sleeps, over and over. */
-@Slow
+@Slow.Control
 @ExtendWith(SharedDev.class)
 class WakesIT {
 

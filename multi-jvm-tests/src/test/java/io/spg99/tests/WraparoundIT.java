@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Transaction IDs, multixacts and the positions of their members all pass 2^32. */
-@Slow
+@Slow.Storage
 @ExtendWith(SharedDev.class)
 class WraparoundIT {
 

@@ -20,7 +20,7 @@ class HistorySimulationTest {
     }
 
     @Test
-    @Slow
+    @Slow.Storage
     void givenManySeeds_whenTasksCrashAtAnyRequest_thenTheRulesOfHistoryHold() {
         int seeds = Rounds.of(300, 10_000);
 

@@ -27,7 +27,7 @@ class WalSimulationTest {
     }
 
     @Test
-    @Slow
+    @Slow.Storage
     void givenManySeeds_whenEverythingGoesWrong_thenTheWalRulesHold() {
         Seeds.Result result = Seeds.WAL.run(1, SEEDS, done -> {});
 

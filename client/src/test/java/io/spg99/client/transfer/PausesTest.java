@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Slow.Client
 class PausesTest {
 
     private static boolean isStopped(ProcessHandle process) throws IOException {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import scala.jdk.javaapi.CollectionConverters;
 
 /** Pekko's journal on a PostgreSQL that dies and comes back. */
-@Slow
+@Slow.Cluster
 class PatientJournalTest {
 
     private static TestJournal postgres;

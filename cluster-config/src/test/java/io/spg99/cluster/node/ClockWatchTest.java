@@ -21,7 +21,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-@Slow
+@Slow.Cluster
 class ClockWatchTest {
     @RegisterExtension
     private final TestMembers members = new TestMembers(ConfigFactory.empty());

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Each test waits for seconds until nothing has happened: all of them at once. */
-@Slow
+@Slow.Cluster
 @Execution(ExecutionMode.CONCURRENT)
 class ClusterBootstrapTest {
 

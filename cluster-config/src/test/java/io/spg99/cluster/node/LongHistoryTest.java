@@ -25,7 +25,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.Test;
 
 /** Beside a node of format 11, no lineage is cut, so each start of a database makes it longer. */
-@Slow
+@Slow.Cluster
 class LongHistoryTest {
 
     private static final int STARTS = 20_000;

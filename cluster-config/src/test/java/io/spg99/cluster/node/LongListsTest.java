@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lists that are too long for one message reach another member. They have random texts, which compress badly. */
-@Slow
+@Slow.Cluster
 class LongListsTest {
 
     @RegisterExtension

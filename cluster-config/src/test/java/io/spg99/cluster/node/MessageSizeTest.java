@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.node.StatedBounds.Bound;
 import io.spg99.cluster.node.StatedBounds.Kind;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Pekko drops a message that exceeds its frame. A platform in one process cannot show that, so this test does. */
-@Slow
+@Slow.Cluster
+@Ci
 class MessageSizeTest {
 
     private static final int FRAME_BYTES = 256 << 10;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Health names each file without which a node of any role could not start again. */
-@Slow
+@Slow.Cluster
 class NeededFilesTest {
 
     private static final String NEEDS = "the next start of db1 needs ";

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The list of nodes in a real cluster of ActorSystems. */
-@Slow
+@Slow.Cluster
 class NodeRegistryTest {
 
     private static final String HOST = "127.0.0.1";

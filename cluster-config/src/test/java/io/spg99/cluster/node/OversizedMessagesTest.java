@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What happens between two members when a message exceeds the frame. */
-@Slow
+@Slow.Cluster
 class OversizedMessagesTest {
 
     private static final String LARGE =

@@ -22,7 +22,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-@Slow
+@Slow.Cluster
 class PartGuardianTest {
 
     private static final Config WITHOUT_DOWNING = ConfigFactory.parseMap(Map.of(

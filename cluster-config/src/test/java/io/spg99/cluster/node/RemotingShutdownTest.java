@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A stream stalls by chance, in about one of twenty terminations, so only {@code -Plong} is sure to meet one. */
-@Slow
+@Slow.Cluster
 class RemotingShutdownTest {
 
     /** All members share the cores of one JVM, and none may be removed for being late. */

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The removal of a node in a real cluster of ActorSystems, each with its own certificates. */
-@Slow
+@Slow.Cluster
 class RevocationTest {
 
     private static final String HOST = "127.0.0.1";

@@ -23,6 +23,7 @@ import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.http.KeyRotation.Status;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Rotations between members that use TLS, with a real catalog. One member has no role control. */
 @LongRunning
+@Slow.Cluster
 class RotationPartTest {
 
     private static final String HOST = "127.0.0.1";

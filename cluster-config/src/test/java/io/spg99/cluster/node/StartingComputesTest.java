@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The shard coordinator, among compute nodes that are members and cannot run databases yet. */
-@Slow
+@Slow.Cluster
 class StartingComputesTest {
 
     private static final String HOST = "127.0.0.1";

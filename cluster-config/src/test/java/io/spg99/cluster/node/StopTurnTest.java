@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The turn in a real cluster of ActorSystems. */
-@Slow
+@Slow.Cluster
 class StopTurnTest {
 
     private static final String HOST = "127.0.0.1";

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.Driver;
 
 /** Who gets in, as whom, and what they may do there. */
-@Slow
+@Slow.Sql
 class AccessTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

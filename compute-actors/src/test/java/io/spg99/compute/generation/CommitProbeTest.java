@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What the probe of a real writer reports, and what it leaves behind. */
-@Slow
+@Slow.Control
 class CommitProbeTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

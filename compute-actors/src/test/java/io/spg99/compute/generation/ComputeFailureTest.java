@@ -39,7 +39,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** What can go wrong with a generation, and that nothing is left of it. */
-@Slow
+@Slow.Control
 class ComputeFailureTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -23,7 +23,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Slow.Control
 class ComputeGenerationTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

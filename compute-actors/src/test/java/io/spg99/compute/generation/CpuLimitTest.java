@@ -8,6 +8,7 @@ import io.spg99.compute.cpu.CpuFile;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
@@ -35,7 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** The library spg99_cpu. The test writes the limits as the node would. */
-@Slow
+@Slow.Control
+@Ci
 @AlsoOnPostgres18
 class CpuLimitTest {
 

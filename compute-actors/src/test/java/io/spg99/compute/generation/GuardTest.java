@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /** Rule W8, inside one writer whose Safekeepers come and go. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Sql
+@Ci
 class GuardTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

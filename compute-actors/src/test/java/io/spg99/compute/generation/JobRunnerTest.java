@@ -12,6 +12,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -29,7 +30,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** A writer's scheduled jobs, with the platform's libraries. The test is the Database actor and the catalog. */
-@Slow
+@Slow.Sql
+@Ci
 class JobRunnerTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When a statement has answered, the catalog has the logins that {@code pg_authid} has. The test is the catalog. */
-@Slow
+@Slow.Sql
 class LoginSyncTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

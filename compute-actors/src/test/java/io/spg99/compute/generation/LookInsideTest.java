@@ -33,7 +33,7 @@ import org.postgresql.jdbc.PreferQueryMode;
 
 /** What a generation tells of what its clients do: their log, their statements. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Control
 class LookInsideTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

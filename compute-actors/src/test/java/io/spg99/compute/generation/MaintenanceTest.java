@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The VACUUM and ANALYZE that a generation runs before its database sleeps. */
-@Slow
+@Slow.Sql
 class MaintenanceTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

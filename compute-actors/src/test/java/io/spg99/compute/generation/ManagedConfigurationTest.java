@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The name, the locale and the owner's attributes that a writer gives its database. */
-@Slow
+@Slow.Control
 class ManagedConfigurationTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server runs all tests. Its profile is smaller than L1, so that they reach the limit soon. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Control
 class MemoryLimitTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -12,6 +12,7 @@ import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -26,7 +27,8 @@ import org.postgresql.util.PSQLException;
 
 /** What the owner of a database may do that PostgreSQL leaves to superusers, and how he is kept from being one. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Sql
+@Ci
 class OwnerTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What only PostgreSQL 18 has, on a node that runs it beside the bundled build. */
-@Slow
+@Slow.Sql
 class Postgres18Test {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

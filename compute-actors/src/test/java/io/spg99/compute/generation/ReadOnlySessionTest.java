@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,7 +25,8 @@ import org.postgresql.PGConnection;
 
 /** A session that logs in with {@code spg99.read_only} changes nothing, whatever it runs. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Sql
+@Ci
 class ReadOnlySessionTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

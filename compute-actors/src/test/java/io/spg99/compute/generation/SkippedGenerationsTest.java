@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** After skipped numbers, PostgreSQL's recovery target is a generation that never ran and has no WAL file. */
-@Slow
+@Slow.Control
 @AlsoOnPostgres18
 class SkippedGenerationsTest {
 

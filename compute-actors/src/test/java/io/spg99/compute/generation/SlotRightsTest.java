@@ -30,7 +30,7 @@ import org.junit.jupiter.api.function.Executable;
 
 /** What a server with logical replication allows and refuses by itself, without the Gateway's checks. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Sql
 class SlotRightsTest {
 
     private static final ActorTestKit KIT =

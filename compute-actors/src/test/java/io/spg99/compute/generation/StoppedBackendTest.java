@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A backend of the agent gets SIGSTOP. Its step reaches the limit, and is repeated in a new session. */
-@Slow
+@Slow.Control
 class StoppedBackendTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

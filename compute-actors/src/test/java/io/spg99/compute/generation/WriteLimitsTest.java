@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** The library spg99_limits. One server runs all tests, and its limits change while it runs. */
-@Slow
+@Slow.Sql
 class WriteLimitsTest {
 
     private static final ActorTestKit KIT =

@@ -39,7 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Slow.Control
 class BaseImagesTest {
 
     private static final TimelineId TIMELINE = new TimelineId("0".repeat(32));

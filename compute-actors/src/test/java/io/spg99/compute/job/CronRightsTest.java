@@ -6,6 +6,7 @@ import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.agent.QuietSession;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
@@ -18,7 +19,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Random grants and statements must have the same effects with our pg_cron and with the real one of Debian 13. */
-@Slow
+@Slow.Sql
+@Ci
 class CronRightsTest {
 
     private static final int STEPS = 2500;

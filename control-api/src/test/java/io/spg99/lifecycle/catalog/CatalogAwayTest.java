@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The catalog's PostgreSQL dies and comes back, while somebody logs in. */
-@Slow
+@Slow.Control
 class CatalogAwayTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The catalog's server ends during a transaction, and restarts by itself. */
-@Slow
+@Slow.Control
 class CatalogCrashTest {
 
     private static RunningPostgres server;

@@ -42,6 +42,7 @@ import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
@@ -77,7 +78,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The catalog on a real PostgreSQL 17. */
-@Slow
+@Slow.Control
 class CatalogTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -1261,6 +1262,7 @@ class CatalogTest {
     }
 
     @Test
+    @Ci
     void givenStartsWithAClockThatIsAhead_thenNoRowIsDeletedByDateUntilTheGapIsTrusted() throws SQLException {
         Instant present = Instant.parse("2030-01-01T00:00:00Z");
         Instant wrong = present.plus(Duration.ofDays(400));

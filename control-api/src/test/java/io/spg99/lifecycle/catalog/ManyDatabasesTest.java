@@ -17,6 +17,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
@@ -41,7 +42,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Requests and periodic work read few rows of the catalog, however many databases sleep. */
-@Slow
+@Slow.Control
+@Ci
 class ManyDatabasesTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Measurements, usage and plans on a real PostgreSQL 17. */
-@Slow
+@Slow.Control
 class MeterRowsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The logins that end, in a catalog whose clock the test moves and whose server it can cut off. */
-@Slow
+@Slow.Control
 class SqlLoginsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Checks how often the Safekeeper groups use the catalog, and what they report of a failure. */
-@Slow
+@Slow.Control
 class GroupCatalogTest {
 
     private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The audit log, as seen from the socket, over a real catalog. */
-@Slow
+@Slow.Control
 class AuditTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

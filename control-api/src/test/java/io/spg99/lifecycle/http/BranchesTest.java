@@ -11,6 +11,7 @@ import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.CurrentLoad;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The routes of branches, restores and retention. Each test has a tenant of its own, with the database "app". */
-@Slow
+@Slow.Control
 class BranchesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
@@ -328,6 +329,7 @@ class BranchesTest {
     }
 
     @Test
+    @Ci
     void noRouteGuessesTheZoneOfAMomentOrAnExpiry() {
         expect(201, branch("b", "{'database':'app'}"));
         for (String time : List.of("2026-02-01", "2026-02-01T14:05")) {

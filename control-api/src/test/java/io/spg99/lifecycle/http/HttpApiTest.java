@@ -48,7 +48,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The API over a socket, with a catalog on a real PostgreSQL and databases that only pretend. */
-@Slow
+@Slow.Control
 class HttpApiTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

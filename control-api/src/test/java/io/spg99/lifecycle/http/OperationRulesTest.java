@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * belong to the branch key, and have {@code sql_managed}. Any other name but "parent" is a reserved one, which a
  * creation, a rename and an undelete try to give to a database.
  */
-@Slow
+@Slow.Control
 class OperationRulesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Who gets a schedule of restore points, and who may change it. The operator has set a default. */
-@Slow
+@Slow.Control
 class PointScheduleSettingTest {
 
     private static final String DEFAULT = "daily=7,weekly=4";

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** Requests that come twice, or at the same time; and what is seen of them afterwards. */
-@Slow
+@Slow.Control
 class RepeatedRequestsTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The requests about restore points that the API refuses by itself. */
-@Slow
+@Slow.Control
 class RestorePointRoutesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

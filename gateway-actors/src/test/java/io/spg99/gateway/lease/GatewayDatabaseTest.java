@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The lease of one database on one Gateway, asked for through the registry as sessions do. */
-@Slow
+@Slow.Sql
 class GatewayDatabaseTest {
 
     private static final Duration TTL = Duration.ofSeconds(9);

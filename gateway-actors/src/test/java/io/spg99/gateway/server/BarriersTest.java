@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,7 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** What refuses a login in PostgreSQL also refuses a client whose role has a pooled connection. */
-@Slow
+@Slow.Sql
+@Ci
 class BarriersTest extends RolesFixture {
 
     private static final String MODE = "SHOW spg99.session_kind";

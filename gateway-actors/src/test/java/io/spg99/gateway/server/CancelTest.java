@@ -162,7 +162,7 @@ class CancelTest {
 
     @ParameterizedTest
     @EnumSource
-    @Slow
+    @Slow.Sql
     void givenKeysThatAreNotTheSessions_whenCancelled_thenNothingHappens(Asked asked) throws Exception {
         Client gone = new Client();
         gone.close();

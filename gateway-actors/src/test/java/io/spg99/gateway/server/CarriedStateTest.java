@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Sessions whose server connection others use in between, and what cannot be put up again: stock PostgreSQL lives on and fails the
  * statement that needs it.
  */
-@Slow
+@Slow.Sql
 class CarriedStateTest extends TwoServerConnections {
 
     private Connection connect() throws SQLException {

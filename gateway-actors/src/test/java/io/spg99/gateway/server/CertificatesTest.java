@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Certificates that are replaced while the Gateway runs, and TLS sessions that are resumed. */
 @ExtendWith(SharedPostgres.class)
-@Slow
+@Slow.Sql
 class CertificatesTest {
 
     @Test

@@ -40,7 +40,7 @@ import org.postgresql.largeobject.LargeObjectManager;
  * The same scripts directly and through the Gateway, over two server connections that another client swaps before every
  * step: a client is shown the same.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class ConformanceTest {
 

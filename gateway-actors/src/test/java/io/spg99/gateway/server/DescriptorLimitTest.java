@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients end where the process's descriptors would. */
-@Slow
+@Slow.Sql
 class DescriptorLimitTest {
 
     private static final GatewaySettings.Limits WANTED = new GatewaySettings.Limits(10_000, 4_096, 2_000, 10_000);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Drivers that are not Java's: the same program directly and through the Gateway prints the same. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class ForeignClientsTest {
 

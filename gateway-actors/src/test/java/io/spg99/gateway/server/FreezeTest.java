@@ -52,7 +52,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** Freeze, drain, resume and move, through the pool actor's protocol, with clients at work. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class FreezeTest {
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Random sequences of messages. Valid ones are answered as PostgreSQL answers them; after any others the Gateway still
  * serves, and nobody else has noticed. To repeat a failure: the seed is in its message.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class FuzzTest {
 

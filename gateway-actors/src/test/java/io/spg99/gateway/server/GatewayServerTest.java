@@ -54,7 +54,7 @@ import org.postgresql.copy.CopyManager;
 
 /** The whole Gateway over real TLS, with PgJDBC and a real PostgreSQL. */
 @ExtendWith(SharedPostgres.class)
-@Slow
+@Slow.Sql
 class GatewayServerTest {
 
     private static TestPostgres postgres;

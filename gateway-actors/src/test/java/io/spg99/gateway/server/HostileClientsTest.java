@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What a client could do to hurt, and the limits against it; the start and the stop of a Gateway. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class HostileClientsTest {
 

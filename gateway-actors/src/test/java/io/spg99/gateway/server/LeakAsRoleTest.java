@@ -2,7 +2,7 @@ package io.spg99.gateway.server;
 
 import io.spg99.testing.rules.Slow;
 
-@Slow
+@Slow.Sql
 @AsAnotherRole
 class LeakAsRoleTest extends LeakTest {
 

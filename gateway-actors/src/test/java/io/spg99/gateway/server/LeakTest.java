@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * triggers, procedures and anonymous blocks. Each client has a model of its session, which is compared with what
  * PostgreSQL shows it. Clients leave at any point, and others come. One client changes nothing and must see nothing.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class LeakTest {
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.session.NotificationReport;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -18,7 +19,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.postgresql.PGConnection;
 
 /** A listener gets every notification, or its connection ends. */
-@Slow
+@Slow.Sql
+@Ci
 class ListenersTest extends RolesFixture {
 
     private Connection listener;

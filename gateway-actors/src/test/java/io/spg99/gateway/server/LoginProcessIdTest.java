@@ -40,7 +40,7 @@ import org.postgresql.PGConnection;
 /** SQL can use the process ID that a client has got at its login. */
 @ExtendWith(SharedPostgres.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@Slow.Sql
 class LoginProcessIdTest {
 
     private static final String SLEEP = "SELECT pg_sleep(600)";

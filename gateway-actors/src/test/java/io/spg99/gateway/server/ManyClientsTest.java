@@ -30,7 +30,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** So many clients of one database that several threads serve them: it is one database all the same. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class ManyClientsTest {
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The cluster excludes a Gateway's node, which joins again. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class MembershipTest {
 

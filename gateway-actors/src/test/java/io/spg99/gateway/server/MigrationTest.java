@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * connection, which must get the same answers. A driver would hide the errors, so the tests send the messages
  * themselves.
  */
-@Slow
+@Slow.Sql
 class MigrationTest extends TwoServerConnections {
 
     private static final String ALL = "SELECT * FROM migrated";

@@ -40,7 +40,7 @@ import org.postgresql.PGConnection;
 
 /** Clients that share server connections: what each of them sees, and who has to wait. */
 @ExtendWith(SharedPostgres.class)
-@Slow
+@Slow.Sql
 class PoolingTest {
 
     private static final String SESSION_MODE = "-c spg99.pool_mode=session";

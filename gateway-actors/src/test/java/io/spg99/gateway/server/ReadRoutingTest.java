@@ -38,7 +38,7 @@ import org.junit.jupiter.api.function.Executable;
  * Read sessions over routes that the test chooses. One replica is a standby that never advances, and the other is the
  * shared server. That server has no read-only mode, so a session that reaches it as the writer is refused.
  */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class ReadRoutingTest {
 

@@ -27,7 +27,7 @@ import org.postgresql.replication.PGReplicationStream;
 
 /** Connections with {@code replication=database}, to a stock server that would accept every command. */
 @ExtendWith(SharedPostgres.class)
-@Slow
+@Slow.Sql
 class ReplicationConnectionTest {
 
     private GatewayFixture gateway;

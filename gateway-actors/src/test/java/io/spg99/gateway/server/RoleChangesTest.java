@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** Roles, their defaults and their right to connect change while pooled connections of those roles are open. */
-@Slow
+@Slow.Sql
 class RoleChangesTest extends RolesFixture {
 
     private static final String DEFAULTS =

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which roles are pooled, and how they share the server connections of one database. */
-@Slow
+@Slow.Sql
 class RoleSharesTest extends RolesFixture {
 
     /** Returns one column of each row of a command of the admin console. */

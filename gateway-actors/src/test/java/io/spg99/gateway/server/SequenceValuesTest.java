@@ -24,7 +24,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** currval and lastval of sessions that share two server connections. */
-@Slow
+@Slow.Sql
 class SequenceValuesTest extends TwoServerConnections {
 
     private static final String SCHEMA = """

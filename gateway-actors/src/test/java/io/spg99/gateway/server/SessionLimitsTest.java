@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sessions that hold more than the Gateway keeps for them: they go on, and so does the client beside them. */
 @ExtendWith(SharedPostgres.class)
-@Slow
+@Slow.Sql
 class SessionLimitsTest {
 
     private static final String MEMORY = "spg99_session_memory_bytes";

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Logins that the server has accepted, and that then wait for a lock in the tenant's database. */
-@Slow
+@Slow.Sql
 @ExtendWith(SharedPostgres.class)
 class WaitingLoginsTest {
 

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Load curves, a sample a second; each test says which steps they cause, as the platform comes configured. */
-@Slow
+@Slow.Control
 class AutoscalerTest {
 
     private static final AutoscalerSettings SETTINGS = AutoscalerSettings.from(ConfigFactory.load());

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletions that keep the data, their undoing, and the setting {@code protected}. */
-@Slow
+@Slow.Control
 class DeletionsTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);

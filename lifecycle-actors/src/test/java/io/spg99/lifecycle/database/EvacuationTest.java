@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes with real sharding, whose databases have no writer. */
-@Slow
+@Slow.Control
 class EvacuationTest {
 
     private final TestNode first = new TestNode("first");

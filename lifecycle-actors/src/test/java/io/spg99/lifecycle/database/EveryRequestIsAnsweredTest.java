@@ -57,7 +57,7 @@ import org.junit.jupiter.api.TestFactory;
  * requests are found by reflection, so a new one is tested too. Sharding sends {@link Database.Leave} both to passivate
  * an actor and to move its shard.
  */
-@Slow
+@Slow.Control
 class EveryRequestIsAnsweredTest {
 
     /** The journal has a thread of its own here, because it blocks while a test holds a write. */

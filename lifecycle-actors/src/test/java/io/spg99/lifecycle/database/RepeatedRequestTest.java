@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** Requests that change a database take effect once, although their actor ends before it can answer. */
-@Slow
+@Slow.Control
 class RepeatedRequestTest {
 
     private static final Host HOST = new Host(ShardingKit.node(), ShardingKit.quorum()).alone();

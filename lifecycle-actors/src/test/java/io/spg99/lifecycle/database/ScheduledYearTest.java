@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
  * A database with a schedule lives through 400 days. Each evening without an outage, its points are compared with the
  * rows that it had at the end of each kept period.
  */
-@Slow
+@Slow.Control
 class ScheduledYearTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(ScheduledDatabase.CONFIG);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The last report of the WAL reaches the Pageserver that owns the timeline now. */
-@Slow
+@Slow.Control
 class StorageProgressTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);

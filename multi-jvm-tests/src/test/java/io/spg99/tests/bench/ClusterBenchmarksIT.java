@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks that start a cluster. */
-@Slow
+@Slow.Cluster
 @Isolated
 class ClusterBenchmarksIT {
 

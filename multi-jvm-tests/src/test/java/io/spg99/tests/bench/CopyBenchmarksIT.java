@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks of branches, templates, replicas and imports. */
-@Slow
+@Slow.Cluster
 class CopyBenchmarksIT {
 
     static Stream<SmallestForm> forms() {

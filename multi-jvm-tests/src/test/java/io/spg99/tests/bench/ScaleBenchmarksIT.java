@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks of Safekeeper groups and of very many databases. */
-@Slow
+@Slow.Cluster
 class ScaleBenchmarksIT {
 
     static Stream<SmallestForm> forms() {

@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks of reads, snapshots and object storage. */
-@Slow
+@Slow.Cluster
 class StorageBenchmarksIT {
 
     static Stream<SmallestForm> forms() {

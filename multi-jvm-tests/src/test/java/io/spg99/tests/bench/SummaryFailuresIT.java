@@ -18,7 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code spg99 bench summary} prints no figure that it has not measured. */
-@Slow
+@Slow.Cluster
 class SummaryFailuresIT {
 
     private static String failureOf(Map<String, String> environment, String rows)

@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks of commits and of the Gateway, and of the pauses that clients see. */
-@Slow
+@Slow.Cluster
 class TransactionBenchmarksIT {
 
     static Stream<SmallestForm> forms() {

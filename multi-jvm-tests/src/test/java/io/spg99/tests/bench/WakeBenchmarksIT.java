@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks of wakes, and of databases that sleep or idle. */
-@Slow
+@Slow.Cluster
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class WakeBenchmarksIT {
 

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Two machines in one zone, of which db1 has all roles and db2 a Safekeeper. A third machine in another zone adds a
  * compute node and a Pageserver, and is then lost. Each is a process with a loopback address of its own.
  */
-@Slow
+@Slow.Cluster
 @Isolated
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

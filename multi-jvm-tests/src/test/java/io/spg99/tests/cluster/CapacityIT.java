@@ -51,7 +51,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  * Two compute nodes of unequal size get three times as many wakes as fit, and then the larger one is lost. Each of the
  * three machines is a process with a loopback address of its own, and has a Safekeeper.
  */
-@Slow
+@Slow.Cluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CapacityIT {

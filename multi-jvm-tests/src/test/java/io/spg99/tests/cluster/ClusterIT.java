@@ -68,7 +68,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Any machine of a platform with separate roles may go, in order or not. Where {@link ThreeMachinesIT} causes the same
  * fault on machines with all roles, the test here is {@code @LongRunning}.
  */
-@Slow
+@Slow.Cluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Isolated

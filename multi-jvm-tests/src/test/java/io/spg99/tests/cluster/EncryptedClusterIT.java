@@ -9,6 +9,7 @@ import io.spg99.storage.encryption.BucketKeyFile;
 import io.spg99.storage.encryption.BucketKeys;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import io.spg99.tests.ledger.Ledger;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** The three machines of the manual, with the commands of docs/operations/encryption.md. */
 @LongRunning
 @Isolated
+@Slow.Cluster
 class EncryptedClusterIT {
 
     @Test

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.cluster.MachineLosses.Parting;
 import io.spg99.tests.process.DevProcess;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @LongRunning
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Isolated
+@Slow.Cluster
 class MachineFaultsIT {
 
     private final Random random = Seed.random();

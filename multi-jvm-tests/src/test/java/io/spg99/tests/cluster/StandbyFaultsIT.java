@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @LongRunning
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Isolated
+@Slow.Cluster
 class StandbyFaultsIT {
 
     private static final String TENANT = "bank";

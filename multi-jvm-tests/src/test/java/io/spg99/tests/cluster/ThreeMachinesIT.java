@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@code -Plong}, the first steps therefore allow a longer pause. The power failure and the frozen machine prove
  * guarantees, so they always have the shipped failure detector.
  */
-@Slow
+@Slow.Cluster
 @Isolated
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -85,6 +86,7 @@ class ThreeMachinesIT {
 
     @Test
     @Order(4)
+    @Ci
     void whenAMachineGetsThePreviousReleaseAndThenThisOneAgain_thenItsClientsReconnectAndNoTransactionFails()
             throws Exception {
         new MixedReleases(cluster).goBackAndForth();
@@ -134,6 +136,7 @@ class ThreeMachinesIT {
 
     @Test
     @Order(7)
+    @Ci
     void whenAPageserverIsFrozenAndCutOff_thenNoQueryFailsAndEveryPageIsRight() throws Exception {
         new PageserverOutage(cluster).survive();
     }
@@ -171,6 +174,7 @@ class ThreeMachinesIT {
 
     @Test
     @Order(12)
+    @Ci
     void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
         cluster.runWithShippedFailureDetector();
         new PlannedWork(cluster).freezeMachines();

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Twelve nodes of one role each, as in the Helm chart. They share two cores, and have the shipped failure detector. */
-@Slow
+@Slow.Cluster
 @LongRunning
 @Isolated
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

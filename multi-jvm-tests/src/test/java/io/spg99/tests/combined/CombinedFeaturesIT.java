@@ -29,7 +29,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs one {@link Scenario} for each seed, all on one platform. docs/internals/testing.md explains the system properties. */
-@Slow
+@Slow.Faults
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CombinedFeaturesIT {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Walks through the Console in a real browser, against a running platform. */
-@Slow
+@Slow.Console
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConsoleIT {

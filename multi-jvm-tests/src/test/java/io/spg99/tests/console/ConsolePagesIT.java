@@ -39,7 +39,7 @@ import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What every page of the Console owes to those who use it. */
-@Slow
+@Slow.Console
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConsolePagesIT {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * shipped timeouts. The shorter form has one pod of most roles.
  */
 @Isolated
+@Slow.Deployment
 class ChartPodsIT {
 
     private static final String HELM =

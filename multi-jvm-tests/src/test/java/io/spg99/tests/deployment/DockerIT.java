@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Follows docs/operations/docker.md with a real Docker. All clients are outside the container. It runs alone, because
  * the kernel gives a whole machine of a {@link Lab} only as much CPU time as one busy backend of another test.
  */
-@Slow
+@Slow.Deployment
 @Isolated
 class DockerIT {
 

@@ -3,6 +3,7 @@ package io.spg99.tests.deployment;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Follows docs/operations/install.md with apt and systemd on three machines. */
 @Isolated
+@Slow.Deployment
 class SystemdIT {
 
     private static final String INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y /share/spg99.deb";

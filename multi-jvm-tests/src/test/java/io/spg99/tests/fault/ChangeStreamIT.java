@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.FirstColumn;
@@ -31,7 +32,7 @@ import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
 /** Real consumers of logical replication, connected through the Gateway while parts of the platform fail. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class ChangeStreamIT {
@@ -53,6 +54,7 @@ class ChangeStreamIT {
     }
 
     @Test
+    @Ci
     void givenFourConsumers_whenTheWriterSleepsCrashesAndHandsOver_thenEachHasExactlyTheRowsOfTheDatabase(
             @TempDir Path directory) throws Exception {
         createSlots("program", "driver");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Rule W7: a Safekeeper whose disk fails stops, says why, acknowledges nothing, and recovers. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class DiskFaultsIT {
@@ -142,6 +143,7 @@ class DiskFaultsIT {
     private static final int SMALL_MEGABYTES = 64;
 
     @Test
+    @Ci
     void givenALoad_whenTheDiskOfASafekeeperIsFull_thenNothingIsAcknowledgedUntilThereIsRoom() throws Exception {
         SmallDisk.assumePossible();
         Path outside = platform.data().resolve("sk3-outside");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.FirstColumn;
 import io.spg99.tests.SourceServer;
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * Where dblink and postgres_fdw connect to. Each address here is the test's own, also if it must be refused.
  * {@code SourcePolicyTest} has the others.
  */
-@Slow
+@Slow.Faults
+@Ci
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class ForeignServerIT {

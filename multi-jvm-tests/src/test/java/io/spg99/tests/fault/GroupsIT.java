@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Cli;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Two Safekeeper groups of real processes. The tests share one platform, and each can run alone. The last two destroy
  * the second group and replace the first one.
  */
-@Slow
+@Slow.Faults
 @Isolated
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -187,6 +188,7 @@ class GroupsIT {
 
     @Test
     @Order(2)
+    @Ci
     void givenALedger_whenThePlatformIsKilledAtEachStepOfAMove_thenTheMoveEndsAndNothingIsLost() throws Exception {
         TestDatabase database = createIn(1);
         try (Ledger ledger = ledger(database)) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
@@ -41,7 +42,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGStatement;
 
 /** A writer's profile changes while clients are at work: nobody notices more than a pause, whatever dies on the way. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class HandoffIT {
@@ -49,6 +50,7 @@ class HandoffIT {
     private static final List<String> PROFILES = List.of("L1", "L2", "L3", "L4", "L5");
 
     @Test
+    @Ci
     void givenClientsAtWork_whenTheProfileChangesAgainAndAgain_thenNoTransactionFailsAndNoneIsLostOrDoubled(
             Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();

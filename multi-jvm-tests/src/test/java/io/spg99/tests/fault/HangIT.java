@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.agent.Statements;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * {@code -Plong} tries each kind of fault with and without a standby, and then random sets. {@code -Dspg99.seed=N} selects
  * other sets.
  */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class HangIT {
@@ -67,6 +68,7 @@ class HangIT {
 
     /** The trials run at the same time, each on a database of its own, because they mostly wait. */
     @Test
+    @Ci
     void whenProcessesOfWritersAreStopped_thenCommitsContinueOrTheCauseIsShown_andAnIdleDatabaseWritesNothing()
             throws Exception {
         boolean standby = random.nextBoolean();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.fault.FaultyLink.Direction;
 import io.spg99.tests.ledger.Ledger;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  */
 @LongRunning
 @Isolated
+@Slow.Faults
 class HealthyWriterIT {
 
     private static final int ROUNDS = Rounds.of(1, 4);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.thread.Parallel;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Branches and restores of databases that are under load and meet faults. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class HistoryIT {
@@ -51,6 +52,7 @@ class HistoryIT {
     private record Moment(Object at, long from, long to) {}
 
     @Test
+    @Ci
     void givenALedgerOverCrashesAndHandoffs_whenBranchedAtRandomMoments_thenEachBranchHasExactlyItsCommits(
             Platform platform) throws Exception {
         SplittableRandom random = new SplittableRandom(Seed.get());
@@ -109,6 +111,7 @@ class HistoryIT {
     }
 
     @Test
+    @Ci
     void givenSixteenClients_whenRestored_thenEachHasAtMostOneErrorAndTheRestoreCanBeUndone(Platform platform)
             throws Exception {
         TestDatabase database = platform.createDatabase();

@@ -2,6 +2,7 @@ package io.spg99.tests.fault;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import org.junit.jupiter.api.Test;
@@ -9,7 +10,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The platform is killed while databases are deleted, renamed, copied and dropped. The changes share one restart. */
-@Slow
+@Slow.Faults
+@Ci
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class InterruptedChangesIT {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The PostgreSQL of journal and catalog dies under databases that are at work. */
-@Slow
+@Slow.Faults
 class JournalLossIT {
 
     private static final int DATABASES = 5;
@@ -119,6 +120,7 @@ class JournalLossIT {
 
     /** How long clients of running databases wait, at most, in a round without a fault and in one with it. */
     @Test
+    @Ci
     void givenFiveDatabasesAtWork_whenTheJournalsServerIsKilledAndFrozen_thenTheirClientsNoticeNothing()
             throws Exception {
         int kills = Rounds.of(2, 20);

@@ -3,6 +3,7 @@ package io.spg99.tests.fault;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Files;
@@ -11,7 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** {@code DockerIT} runs the same steps in a container with a CPU limit. */
-@Slow
+@Slow.Faults
+@Ci
 class NeighboursIT {
 
     @Test

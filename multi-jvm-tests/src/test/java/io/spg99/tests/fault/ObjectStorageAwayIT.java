@@ -29,7 +29,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** No snapshot can be made: Safekeepers hold what they may, then commits wait, and say for what. */
-@Slow
+@Slow.Faults
 class ObjectStorageAwayIT {
 
     private static final int CLIENTS = 4;

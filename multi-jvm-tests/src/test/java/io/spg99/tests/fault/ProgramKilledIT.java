@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -48,7 +49,8 @@ import org.junit.jupiter.api.Test;
  * The whole program gets SIGKILL at a random moment. Each time it hits five databases: one that is being created, one that
  * boots, one that is at work, one that stops and one that is being deleted.
  */
-@Slow
+@Slow.Faults
+@Ci
 class ProgramKilledIT {
 
     private static final String TENANT = "killed";

@@ -12,6 +12,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Read replicas from end to end, while the writer, the Safekeepers and the replicas themselves fail. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class ReplicaIT {
@@ -281,6 +282,7 @@ class ReplicaIT {
     }
 
     @Test
+    @Ci
     void givenAFrozenReplica_whenTheWriterCommits_thenNoCommitWaitsAndReadersUseTheWriter() throws Exception {
         database.execute("CREATE TABLE big (filler text)");
         Server server = awaitReplica();

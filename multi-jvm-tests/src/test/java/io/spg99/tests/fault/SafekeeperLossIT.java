@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Safekeepers that are lost, come back, and come back without their disk. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class SafekeeperLossIT {
@@ -31,6 +32,7 @@ class SafekeeperLossIT {
 
     /** One that lost its disk is no Safekeeper of this timeline until it has all of it again. */
     @Test
+    @Ci
     void givenALoad_whenALostDiskComesBack_thenItCountsOnlyOnceItHasEverything(Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();
         try (Ledger ledger = database.openLedger(CLIENTS, 200)) {
@@ -60,6 +62,7 @@ class SafekeeperLossIT {
     }
 
     @Test
+    @Ci
     void givenALoad_whenOneAndThenTwoSafekeepersAreLost_thenCommitsGoOnAndThenWaitUntilOneReturns(Platform platform)
             throws Exception {
         TestDatabase database = platform.createDatabase();

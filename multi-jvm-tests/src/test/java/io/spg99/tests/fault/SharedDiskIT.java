@@ -30,7 +30,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** The servers and the Safekeepers of {@code dev} share one small disk. The bucket is elsewhere. */
-@Slow
+@Slow.Faults
 class SharedDiskIT {
 
     private static final long MIB = 1 << 20;

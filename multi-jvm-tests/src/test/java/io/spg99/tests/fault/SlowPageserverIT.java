@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** A Pageserver on a node of its own is slow, and then stands still, while 16 clients make small transactions. */
-@Slow
+@Slow.Faults
 @Isolated
 class SlowPageserverIT {
 

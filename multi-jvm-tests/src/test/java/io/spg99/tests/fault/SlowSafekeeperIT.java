@@ -33,7 +33,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * Safekeepers that are slow or cut off, each behind a link of its own: a commit takes as long as the second fastest of them
  * needs, whatever the third does.
  */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 @ResourceLock(Browser.HOST_NETWORK)

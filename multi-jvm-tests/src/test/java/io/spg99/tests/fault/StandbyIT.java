@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** A database's standby from end to end, on one machine. {@code StandbyFaultsIT} loses machines. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class StandbyIT {
@@ -48,6 +49,7 @@ class StandbyIT {
     }
 
     @Test
+    @Ci
     void givenClientsOfEveryKind_whenTheWriterCrashes_thenTheStandbyTakesOverAndAllButListenersGoOn() throws Exception {
         database.execute(
                 "CREATE TABLE item (id serial)",

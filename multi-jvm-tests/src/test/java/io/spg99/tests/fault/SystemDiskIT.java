@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** The disk of the system database fills up. This needs a cluster of its own, so it is not in every build. */
 @LongRunning
 @Isolated
+@Slow.Faults
 class SystemDiskIT {
 
     private static final int DISK_MEGABYTES = 400;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The writer dies, or does not die when it should have. */
-@Slow
+@Slow.Faults
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
 class WriterFaultsIT {
@@ -98,6 +99,7 @@ class WriterFaultsIT {
      * alive as ever.
      */
     @Test
+    @Ci
     void givenAFrozenWriter_whenItThawsAfterItsSuccessorIsReady_thenItAcknowledgesNothingAndEndsItself(
             Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();

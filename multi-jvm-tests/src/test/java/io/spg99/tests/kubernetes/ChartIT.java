@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.kubernetes.NetworkRules.Address;
 import io.spg99.tests.kubernetes.NetworkRules.Pod;
@@ -31,7 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Helm installs the chart into a real control plane, whose controllers create and place the pods. No pod runs. */
-@Slow
+@Slow.Deployment
+@Ci
 class ChartIT {
 
     private static final String BUCKET = "objectStorage.bucket=spg99";

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Nothing grows with the wakes of a database without history, in a cluster that has a process for each role. */
-@Slow
+@Slow.Faults
 @LongRunning
 @Isolated
 class ManyWakesIT {

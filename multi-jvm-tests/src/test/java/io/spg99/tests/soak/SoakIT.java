@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -37,7 +38,8 @@ import org.junit.jupiter.api.TestFactory;
  * for an hour with the shipped settings, and compares samples. A few cycles show no trend, so the short form counts
  * what is left when all databases are purged.
  */
-@Slow
+@Slow.Faults
+@Ci
 class SoakIT {
 
     private static final int DATABASES = Rounds.of(4, 200);

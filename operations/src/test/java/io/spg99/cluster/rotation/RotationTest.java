@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotations on two control nodes and a Gateway. After every step, the platform must still work. */
-@Slow
+@Slow.Cluster
 class RotationTest {
 
     @TempDir

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The C libraries declare PostgreSQL's structures by hand. A wrong offset would corrupt memory without an error. */
-@Slow
+@Slow.Storage
 class DeclarationsTest {
 
     private static final Path HEADERS = Path.of("src/main/c").toAbsolutePath();

@@ -21,7 +21,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Installations are laid out here: of our own programs, or of scripts that say what a PostgreSQL would. */
-@Slow
+@Slow.Storage
 class InstalledPostgresTest {
 
     private static final Layout DEBIAN =

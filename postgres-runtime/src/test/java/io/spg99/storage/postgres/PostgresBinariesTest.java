@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
-@Slow
+@Slow.Storage
 class PostgresBinariesTest {
 
     private final TestServers platform = TestServers.shared();

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A server by itself, as the embedded journal uses it too. */
-@Slow
+@Slow.Storage
 class PostgresProcessTest {
 
     /** After SIGKILL of the program no PostgreSQL may be left for longer. */

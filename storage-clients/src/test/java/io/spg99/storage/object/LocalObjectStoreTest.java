@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow
+@Slow.Storage
 class LocalObjectStoreTest {
 
     @TempDir

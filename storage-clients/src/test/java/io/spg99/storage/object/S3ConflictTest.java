@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * S3 answers 409 when two write one name at the same moment: neither need have succeeded. What the server says is played; only 412
  * says that the object is there.
  */
-@Slow
+@Slow.Storage
 class S3ConflictTest {
 
     @TempDir

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on S3Mock, and the faults of a server. S3Mock does not decide races: {@link SeaweedFsTest} has those. */
-@Slow
+@Slow.Storage
 class S3ObjectStoreTest extends S3Contract {
 
     @TempDir

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on SeaweedFS over HTTPS, and what only a real server can show: races and long listings. */
-@Slow
+@Slow.Storage
 class SeaweedFsTest extends S3Contract {
 
     @TempDir

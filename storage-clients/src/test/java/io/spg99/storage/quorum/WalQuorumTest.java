@@ -33,7 +33,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Slow.Storage
 class WalQuorumTest {
 
     private static final SafekeeperId SK1 = SafekeeperId.ALL.get(0);

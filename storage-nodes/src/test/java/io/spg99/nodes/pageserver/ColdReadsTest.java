@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Reads by key in a database that has just woken. */
-@Slow
+@Slow.Storage
 class ColdReadsTest {
 
     /** One row fills a block. */

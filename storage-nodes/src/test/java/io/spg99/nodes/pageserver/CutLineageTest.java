@@ -15,6 +15,7 @@ import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Real servers on a timeline whose Safekeepers and history file lack the generations of its earlier moments. */
-@Slow
+@Slow.Storage
 class CutLineageTest {
 
     private final Random random = new Random(Seed.get());
@@ -170,6 +171,7 @@ class CutLineageTest {
     }
 
     @Test
+    @Ci
     void givenARestoreAfterManyWakes_whenItStarts_thenItMakesNoFileForEarlierGenerations() throws Exception {
         TimelineBase sealed = timelines
                 .branch(database.base, database.archivedMoments().getLast().lsn())

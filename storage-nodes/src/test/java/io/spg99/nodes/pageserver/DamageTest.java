@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -15,13 +16,14 @@ import org.junit.jupiter.api.TestFactory;
  * A seed combines damage in a bucket and in its copy with writes, branches, collections, repairs, passes and recoveries.
  * Real servers read the database and a branch after each step.
  */
-@Slow
+@Slow.Storage
 class DamageTest {
 
     private static final int STEPS = Integer.getInteger("spg99.damage.steps", Rounds.of(16, 40));
     private static final int SEEDS = Rounds.of(2, 5);
 
     @TestFactory
+    @Ci
     Stream<DynamicTest> eachReadEqualsTheModelOrFails_andNoRepairOrPassLosesWhatCouldBeRead() {
         return seeds(SEEDS, false);
     }

@@ -15,6 +15,7 @@ import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.object.ListedObject;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.safekeeper.LineageChunking;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
@@ -36,7 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Verifications, repairs, collections and copies of a real database in an encrypted bucket. */
-@Slow
+@Slow.Storage
+@Ci
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EncryptedHistoryTest {
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A preparation that fails in real PostgreSQL leaves no timeline, and its reason quotes no row. */
-@Slow
+@Slow.Storage
 class FailedPreparationTest {
 
     /** The value is not in the text of the script. */

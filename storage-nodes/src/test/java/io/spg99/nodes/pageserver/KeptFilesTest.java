@@ -43,7 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Two workers make each snapshot of one writer, in two buckets. One keeps its files, and all layers must be equal. */
-@Slow
+@Slow.Storage
 class KeptFilesTest {
 
     private static final int ROWS = 2600;

@@ -12,6 +12,7 @@ import io.spg99.storage.snapshot.Manifest;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * Each block holds one row, so the table is loaded with little WAL, and an update of n rows changes n blocks.
  */
 @LongRunning
+@Slow.Storage
 class LargeDatabaseTest {
 
     private static final int ROWS = Integer.getInteger("spg99.large.megabytes", Rounds.of(300, 8192)) * 128;

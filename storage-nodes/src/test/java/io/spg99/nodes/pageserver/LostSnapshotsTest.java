@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What {@link DamageTest} allows to fail must work here, because an earlier snapshot and the WAL determine it. */
-@Slow
+@Slow.Storage
 class LostSnapshotsTest {
 
     private static TestTimelines timelines;

@@ -35,6 +35,7 @@ import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +53,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Seals that upgrade a database of the bundled build to PostgreSQL 18, with the real pg_upgrade. */
-@Slow
+@Slow.Storage
 class MajorUpgradeTest {
 
     private static final String DATABASE = "postgres";
@@ -233,6 +234,7 @@ class MajorUpgradeTest {
     }
 
     @Test
+    @Ci
     void anUpgradeKeepsEverything_readsNoTable_andRunsNoCodeOfTheTenantAsASuperuser() throws Exception {
         // Every seal checks the newest layers of its source, but not those which that source has inherited.
         TimelineBase restored = seal(

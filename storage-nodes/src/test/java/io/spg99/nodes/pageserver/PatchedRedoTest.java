@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Snapshots of a real writer's scattered updates, which are stored as patches. */
-@Slow
+@Slow.Storage
 class PatchedRedoTest {
 
     private static final List<Manifest> SNAPSHOTS = new ArrayList<>();

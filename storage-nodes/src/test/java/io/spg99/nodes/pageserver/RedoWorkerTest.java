@@ -61,7 +61,7 @@ import org.junit.jupiter.api.Test;
 import org.opentest4j.TestAbortedException;
 
 /** Snapshots by real PostgreSQL over the WAL of real writers. */
-@Slow
+@Slow.Storage
 class RedoWorkerTest {
 
     private static TestTimelines timelines;

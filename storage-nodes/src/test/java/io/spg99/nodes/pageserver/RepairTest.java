@@ -67,7 +67,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Each kind of object that real writers, redo and a seal have stored is flipped, truncated and deleted. A verification
  * must name it, and a repair must bring the same rows back or name the loss.
  */
-@Slow
+@Slow.Storage
 class RepairTest {
 
     enum Harm {

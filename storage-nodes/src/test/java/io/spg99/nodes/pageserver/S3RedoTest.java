@@ -11,6 +11,7 @@ import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.socket.PortRange;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Redo and computes with object storage behind S3's protocol, by a server in a process of its own. */
 @LongRunning
+@Slow.Storage
 class S3RedoTest {
 
     @TempDir

@@ -63,7 +63,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Seals by real PostgreSQL over the archived WAL of real writers, and writers and redo on their results. */
-@Slow
+@Slow.Storage
 class SealerTest {
 
     private static final String PASSWORD = "SELECT rolpassword IS NOT NULL FROM pg_authid WHERE rolname = 'reader'";

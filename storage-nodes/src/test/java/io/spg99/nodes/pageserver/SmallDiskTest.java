@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Real computes whose cache holds less than what they write: the rest is given back when a snapshot has it. */
-@Slow
+@Slow.Storage
 class SmallDiskTest {
 
     private static TestTimelines timelines;

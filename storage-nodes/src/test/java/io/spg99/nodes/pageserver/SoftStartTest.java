@@ -21,6 +21,7 @@ import io.spg99.storage.safekeeper.WalSegmentName;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,7 +46,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Real computes that start on a snapshot with hardly anything on their disk, and what may be missing then. */
-@Slow
+@Slow.Storage
 class SoftStartTest {
 
     private static TestTimelines timelines;
@@ -279,6 +280,7 @@ class SoftStartTest {
     }
 
     @Test
+    @Ci
     void givenObjectStorageAway_whenReadAndWritten_thenReadsWaitAndWritersGoOn() throws Exception {
         AbsentStore store = new AbsentStore(timelines.objects);
         ReadThroughSettings settings = new ReadThroughSettings(
@@ -316,6 +318,7 @@ class SoftStartTest {
     }
 
     @Test
+    @Ci
     void givenADamagedLayer_whenItsBlocksAreRead_thenTheQueryFailsAndNothingOfItIsServed() throws Exception {
         ReadThroughSettings usual = ReadThroughSettings.DEFAULT;
         Duration readLimit = Duration.ofMinutes(3);
@@ -386,6 +389,7 @@ class SoftStartTest {
     }
 
     @Test
+    @Ci
     void givenWalThatIsCovered_whenSafekeepersHaveRemovedIt_thenALostOneAndTheNextGenerationBeginAtTheHorizon()
             throws Exception {
         TestTimelines.Timeline timeline = timelines.timeline();

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real standby between real Safekeepers and snapshots. The test is its Database actor. */
-@Slow
+@Slow.Storage
 @AlsoOnPostgres18
 class StandbyServerTest {
 

@@ -59,7 +59,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Real PostgreSQL writers over three Safekeepers and their quorum. */
-@Slow
+@Slow.Storage
 class WalChainTest {
 
     private static final SafekeeperId SK1 = SafekeeperId.ALL.get(0);

@@ -23,6 +23,7 @@ import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,7 +45,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The order of a copy, its delayed deletions and its refusals. {@code RecoveryIT} recovers a platform from one. */
-@Slow
+@Slow.Storage
+@Ci
 class CopyPassTest {
 
     private static final Duration DELAY = Duration.ofDays(7);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a pass verifies, mends and skips. {@code BackupCopyIT} recovers a platform from a mended copy. */
-@Slow
+@Slow.Storage
 class CopyVerificationTest {
 
     private static final Duration WEEK = Duration.ofDays(7);

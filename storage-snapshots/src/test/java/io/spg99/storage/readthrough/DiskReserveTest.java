@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** What one database sorts gives way to the WAL of all others on the same disk. */
-@Slow
+@Slow.Storage
 class DiskReserveTest {
 
     private static final int MEGABYTE = 1 << 20;

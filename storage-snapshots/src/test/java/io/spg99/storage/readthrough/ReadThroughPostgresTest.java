@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Stock PostgreSQL over a directory that holds only what it must have to start; all else is read through. */
-@Slow
+@Slow.Storage
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @AlsoOnPostgres18
 class ReadThroughPostgresTest {

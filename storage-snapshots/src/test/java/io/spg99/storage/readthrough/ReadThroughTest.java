@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The library and the agent by themselves: processes that do single file calls, over a source that can be held and can fail. */
-@Slow
+@Slow.Storage
 class ReadThroughTest {
 
     private static final int BLOCK = RelationFile.BLOCK;

@@ -12,6 +12,7 @@ import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots with patches. The limits are small, so that a few hundred blocks meet run tables and compaction. */
-@Slow
+@Slow.Storage
+@Ci
 class PatchedSnapshotTest {
 
     private static final SnapshotLimits LIMITS = new SnapshotLimits(64, 300, 4, 20);

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of directories that look like PostgreSQL's, without PostgreSQL. */
-@Slow
+@Slow.Storage
 class SnapshotBuilderTest {
 
     private static final TimelineBase BASE =

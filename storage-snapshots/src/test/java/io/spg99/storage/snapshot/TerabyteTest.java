@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts what a generated database of 1 TB costs, of whose blocks 5 % were updated at random. */
-@Slow
+@Slow.Storage
 class TerabyteTest {
 
     private static final TimelineBase BASE =

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The release's check, with the real Maven and a local repository of versions that will never exist. */
-@Slow
+@Slow.Deployment
 class NewestPostgresTest {
 
     private static final String GROUP = "io.zonky.test.postgres";

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The library in a real server, and the decoding of the WAL that this server writes. */
 @AlsoOnPostgres18
-@Slow
+@Slow.Storage
 class NotableLibraryTest {
 
     private static final int SEGMENT_SIZE = 1 << 20;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rules W1, W2, W3 and W7 on one Safekeeper, over a disk that can lose, tear and refuse what is written. */
-@Slow
+@Slow.Storage
 class TimelineLogTest {
 
     private static final int CHECKPOINT = WalRecordWalker.XLOG_CHECKPOINT_ONLINE;

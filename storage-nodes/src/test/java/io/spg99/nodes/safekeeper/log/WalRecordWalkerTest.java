@@ -14,7 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** The walker over generated WAL; over PostgreSQL's own it is tested with everything else in {@code WalChainTest}. */
-@Slow
+@Slow.Storage
 class WalRecordWalkerTest {
 
     private static WalRecordWalker walker(FakeWal wal) {

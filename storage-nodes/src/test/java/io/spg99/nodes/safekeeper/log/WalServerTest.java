@@ -27,6 +27,7 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.TestCa;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -61,7 +62,7 @@ import org.postgresql.util.HostSpec;
 import org.slf4j.LoggerFactory;
 
 /** Who may read how much (W4), and what a server does with nonsense. */
-@Slow
+@Slow.Storage
 class WalServerTest {
 
     private static final long OWNER = 7;
@@ -138,6 +139,7 @@ class WalServerTest {
     }
 
     @Test
+    @Ci
     void givenNoOlderNode_whenTheCertificateOfPostgresIsShown_thenItGetsNoWal() throws Exception {
         admitsCompute.set(false);
         WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port(), null);
@@ -147,6 +149,7 @@ class WalServerTest {
     }
 
     @Test
+    @Ci
     void givenAWrongSecret_whenTheUnixSocketIsUsed_thenTheLoginIsRefused() throws Exception {
         Path socket = server.socket().orElseThrow();
         WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", 1, socket.toString());

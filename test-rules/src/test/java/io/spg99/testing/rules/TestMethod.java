@@ -1,4 +1,4 @@
-package io.spg99.testing.selection;
+package io.spg99.testing.rules;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A test method of any module. It is read from the sources, because the tests are chosen before they are compiled.
+ * A test method of any module. It is read from the sources, because this module is compiled before the others.
  *
  * @param annotations the first line of each annotation of the method and of its top-level class
  */
@@ -43,22 +43,16 @@ record TestMethod(String className, String name, List<String> annotations) {
         return tests;
     }
 
-    boolean isMarked(String annotation) {
-        return annotations.contains(annotation);
-    }
-
     boolean isLong() {
-        return isMarked("@LongRunning");
+        return annotations.contains("@LongRunning");
     }
 
-    /** Whether a plain {@code mvn verify} runs this test. */
-    boolean isQuick() {
-        return !isLong() && !isMarked("@Slow");
+    List<String> suites() {
+        return annotations.stream().filter(mark -> mark.startsWith("@Slow.")).toList();
     }
 
-    /** Whether {@code .ci/run} and {@code .ci/quick} never run this test. */
-    boolean isForReleaseOnly() {
-        return isLong() || isMarked("@OlderRelease");
+    boolean runsInCi() {
+        return suites().isEmpty() || (annotations.contains("@Ci") && !isLong());
     }
 
     /** @param selector a class, or a class and a method after {@code #}, in which {@code *} is a wildcard */

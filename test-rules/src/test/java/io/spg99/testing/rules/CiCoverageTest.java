@@ -126,7 +126,8 @@ class CiCoverageTest {
                 List.of(),
                 tests.stream()
                         // The tests of an abstract class have no class name, and run in its subclasses.
-                        .filter(test -> !test.className().matches("|.*(Test|IT)"))
+                        // Freezer is a tool, which only a person starts.
+                        .filter(test -> !test.className().matches("|Freezer|.*(Test|IT)"))
                         .toList(),
                 "the name of a test class must end with Test or IT");
     }

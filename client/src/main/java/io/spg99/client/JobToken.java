@@ -2,19 +2,20 @@ package io.spg99.client;
 
 import io.spg99.settings.HttpsProxy;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.Authenticator;
-import java.net.HttpURLConnection;
-import java.net.PasswordAuthentication;
-import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
-import java.net.URL;
-import java.net.URLConnection;
-import java.nio.charset.StandardCharsets;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.security.cert.CertificateException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 
 /** Finds the OpenID token that a CI system gives its job. No message repeats a token. */
 final class JobToken {
@@ -25,7 +26,7 @@ final class JobToken {
     private static final String GITHUB_URL = "ACTIONS_ID_TOKEN_REQUEST_URL";
     private static final String GITHUB_TOKEN = "ACTIONS_ID_TOKEN_REQUEST_TOKEN";
 
-    private static final int LIMIT_MILLIS = 30_000;
+    private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final int MAX_BYTES = 64 * 1024;
     private static final int TOO_MANY_REQUESTS = 429;
 
@@ -77,14 +78,21 @@ final class JobToken {
             URI target = URI.create(Api.query(url, "audience", audience));
             Optional<HttpsProxy> proxy = HttpsProxy.of(target, caller.environment());
             route = proxy.isPresent() ? " through the proxy in HTTPS_PROXY" : "";
-            Api.Answer answer = askRepeatedly(
-                    target.toURL(), proxy, caller.variable(GITHUB_TOKEN).orElse(""));
+            HttpRequest.Builder request = HttpRequest.newBuilder(target)
+                    .timeout(LIMIT)
+                    .header("Accept", "application/json")
+                    .header(
+                            "Authorization",
+                            "Bearer " + caller.variable(GITHUB_TOKEN).orElse(""));
+            proxy.ifPresent(chosen -> chosen.authorize(request));
+            Api.Answer answer = askRepeatedly(request.build(), proxy);
             if (!answer.good()) {
                 throw new IOException("the request got status " + answer.status());
             }
             return answer.json().text("value");
         } catch (IOException e) {
-            throw Failure.failed("GitHub has given the job no token" + route + ": " + e.getMessage());
+            throw Failure.failed("GitHub has given the job no token" + route + ": "
+                    + Objects.requireNonNullElse(e.getMessage(), "there is no connection"));
         } catch (IllegalArgumentException e) {
             throw Failure.wrongCall("%s or %s is malformed".formatted(GITHUB_URL, GITHUB_TOKEN));
         } catch (InterruptedException e) {
@@ -94,18 +102,20 @@ final class JobToken {
     }
 
     /** GitHub's token service has short outages, so its own toolkit repeats the request too. */
-    private static Api.Answer askRepeatedly(URL url, Optional<HttpsProxy> proxy, String bearer)
+    private static Api.Answer askRepeatedly(HttpRequest request, Optional<HttpsProxy> proxy)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
         for (Duration pause = FIRST_PAUSE; ; pause = pause.multipliedBy(2)) {
             boolean isLast = pause.plusNanos(System.nanoTime() - start).compareTo(OUTAGE) > 0;
             try {
-                Api.Answer answer = ask(url, proxy, bearer);
+                Api.Answer answer = ask(request, proxy);
                 if (isLast || (answer.status() < 500 && answer.status() != TOO_MANY_REQUESTS)) {
                     return answer;
                 }
             } catch (IOException e) {
-                if (isLast || e.getCause() instanceof CertificateException) {
+                if (isLast
+                        || Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
+                                .anyMatch(CertificateException.class::isInstance)) {
                     throw e;
                 }
             }
@@ -113,45 +123,24 @@ final class JobToken {
         }
     }
 
-    private static Api.Answer ask(URL url, Optional<HttpsProxy> proxy, String bearer) throws IOException {
-        URLConnection opened = proxy.isPresent()
-                ? url.openConnection(new Proxy(Proxy.Type.HTTP, proxy.get().address()))
-                : url.openConnection();
-        if (!(opened instanceof HttpURLConnection connection)) {
-            throw new IllegalArgumentException("not an HTTP URL");
-        }
-        proxy.flatMap(HttpsProxy::login).ifPresent(login -> connection.setAuthenticator(new ProxyLogin(login)));
-        connection.setConnectTimeout(LIMIT_MILLIS);
-        connection.setReadTimeout(LIMIT_MILLIS);
-        connection.setInstanceFollowRedirects(false);
-        connection.setRequestProperty("Accept", "application/json");
-        connection.setRequestProperty("Authorization", "Bearer " + bearer);
-        int status = connection.getResponseCode();
-        if (status != HttpURLConnection.HTTP_OK) {
-            return new Api.Answer(status, "");
-        }
-        try (InputStream in = connection.getInputStream()) {
-            return new Api.Answer(status, new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8));
-        }
-    }
-
-    /** Answers only the proxy, and only once, because repeating a wrong password could lock its account. */
-    private static final class ProxyLogin extends Authenticator {
-
-        private final PasswordAuthentication login;
-        private boolean isUsed;
-
-        ProxyLogin(PasswordAuthentication login) {
-            this.login = login;
-        }
-
-        @Override
-        protected @Nullable PasswordAuthentication getPasswordAuthentication() {
-            if (isUsed || getRequestorType() != RequestorType.PROXY) {
-                return null;
-            }
-            isUsed = true;
-            return login;
+    private static Api.Answer ask(HttpRequest request, Optional<HttpsProxy> proxy)
+            throws IOException, InterruptedException {
+        HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+        proxy.ifPresent(chosen -> builder.proxy(ProxySelector.of(chosen.address())));
+        HttpClient http = builder.build();
+        try {
+            // The request's own limit ends with the headers.
+            HttpResponse<String> response = http.sendAsync(
+                            request, BodyHandlers.limiting(BodyHandlers.ofString(), MAX_BYTES))
+                    .get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            // The JDK gives a refused tunnel no body.
+            return new Api.Answer(response.statusCode(), Objects.requireNonNullElse(response.body(), ""));
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException failure ? failure : new IOException("the request has failed", e);
+        } catch (TimeoutException e) {
+            throw new IOException("the request has timed out", e);
+        } finally {
+            http.shutdownNow();
         }
     }
 }

@@ -7,7 +7,9 @@ import java.net.InetSocketAddress;
 import java.net.PasswordAuthentication;
 import java.net.URI;
 import java.net.URLDecoder;
+import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +53,13 @@ public record HttpsProxy(InetSocketAddress address, Optional<PasswordAuthenticat
                         .anyMatch(entry -> covers(entry, host, port))
                 ? Optional.empty()
                 : Optional.of(parse(proxy.get()));
+    }
+
+    /** Adds the login, if there is one. The JDK sends this header only in its request for the tunnel, and only once. */
+    public void authorize(HttpRequest.Builder request) {
+        login.map(known -> known.getUserName() + ":" + new String(known.getPassword()))
+                .map(pair -> Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8)))
+                .ifPresent(encoded -> request.header("Proxy-Authorization", "Basic " + encoded));
     }
 
     /** The name in small letters comes first, as in curl. */

@@ -2,24 +2,22 @@ package io.spg99.cluster.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.JWSVerifier;
+import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
+import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
-import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.security.AlgorithmParameters;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
-import java.security.Signature;
-import java.security.SignatureException;
-import java.security.spec.ECGenParameterSpec;
-import java.security.spec.ECParameterSpec;
-import java.security.spec.ECPoint;
-import java.security.spec.ECPublicKeySpec;
-import java.security.spec.RSAPublicKeySpec;
+import java.security.Key;
+import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -37,8 +35,12 @@ public final class PodTokens {
     /** A token for another audience, such as the API server, admits no node. */
     private static final String AUDIENCE = "spg99-join";
 
-    private static final Pattern FORM = Pattern.compile("(eyJ[\\w-]+\\.([\\w-]+))\\.([\\w-]+)");
+    private static final Pattern FORM = Pattern.compile("eyJ[\\w-]+\\.[\\w-]+\\.[\\w-]+");
     private static final Pattern POD = Pattern.compile("spg99-([a-z]+)(?:-g[0-9]+)?-[0-9]+");
+
+    /** Kubernetes signs with one of these. */
+    private static final Set<JWSAlgorithm> ALGORITHMS =
+            Set.of(JWSAlgorithm.RS256, JWSAlgorithm.ES256, JWSAlgorithm.ES384, JWSAlgorithm.ES512);
 
     /** Anybody can ask to join, and must not cause a request to Kubernetes each time. */
     private static final Duration KEEP_KEYS = Duration.ofSeconds(10);
@@ -70,15 +72,16 @@ public final class PodTokens {
 
     /** Returns why the token does not admit a node with these roles; empty if it does. Blocks. */
     public Optional<String> refusal(String token, Set<String> roles) {
-        Matcher parts = FORM.matcher(token);
         try {
-            if (!parts.matches() || !isSigned(parts.group(1), decode(parts.group(3)))) {
+            JWSObject signed = JWSObject.parse(token);
+            if (!isSigned(signed)) {
                 return Optional.of("this Kubernetes cluster has not signed the pod's token");
             }
-            return refusal(JSON.readTree(decode(parts.group(2))), roles);
+            return refusal(JSON.readTree(signed.getPayload().toBytes()), roles);
         } catch (IOException e) {
             return Optional.of("the pod's token cannot be checked: " + e.getMessage());
-        } catch (GeneralSecurityException | IllegalArgumentException e) {
+        } catch (ParseException | JOSEException | RuntimeException e) {
+            // Nimbus throws unchecked exceptions for some malformed headers.
             return Optional.of("the pod's token, or a key of the Kubernetes cluster, is malformed");
         }
     }
@@ -102,17 +105,15 @@ public final class PodTokens {
                 : Optional.of("the token of %s allows only the role %s".formatted(pod.group(), pod.group(1)));
     }
 
-    /** The key decides the algorithm. The token's header is ignored, because nothing vouches for it yet. */
-    private boolean isSigned(String text, byte[] signature) throws IOException, GeneralSecurityException {
-        for (JsonNode key : keys().path("keys")) {
-            Signature verifier = verifier(key);
-            verifier.update(text.getBytes(StandardCharsets.US_ASCII));
-            try {
-                if (verifier.verify(signature)) {
-                    return true;
-                }
-            } catch (SignatureException e) {
-                // The signature has the length of another key's.
+    /** Each key of the cluster that fits the algorithm is tried, whatever key the token's header names. */
+    private boolean isSigned(JWSObject token) throws IOException, ParseException, JOSEException {
+        JWSHeader algorithm = new JWSHeader(token.getHeader().getAlgorithm());
+        JWKSet published = JWKSet.parse(keys().toString());
+        for (Key key : new JWSVerificationKeySelector<>(ALGORITHMS, new ImmutableJWKSet<>(published))
+                .selectJWSKeys(algorithm, null)) {
+            JWSVerifier verifier = new DefaultJWSVerifierFactory().createJWSVerifier(algorithm, key);
+            if (verifier.supportedJWSAlgorithms().contains(algorithm.getAlgorithm()) && token.verify(verifier)) {
+                return true;
             }
         }
         return false;
@@ -130,31 +131,5 @@ public final class PodTokens {
             keptUntil = clock.instant().plus(KEEP_KEYS);
         }
         return keys.orElseThrow(() -> new IOException(failure));
-    }
-
-    /** Kubernetes signs with RS256, ES256, ES384 or ES512. */
-    private static Signature verifier(JsonNode key) throws GeneralSecurityException {
-        if (key.path("kty").asText().equals("RSA")) {
-            Signature verifier = Signature.getInstance("SHA256withRSA");
-            verifier.initVerify(KeyFactory.getInstance("RSA")
-                    .generatePublic(new RSAPublicKeySpec(number(key, "n"), number(key, "e"))));
-            return verifier;
-        }
-        String bits = key.path("crv").asText().replace("P-", "");
-        AlgorithmParameters curve = AlgorithmParameters.getInstance("EC");
-        curve.init(new ECGenParameterSpec("secp" + bits + "r1"));
-        ECPublicKeySpec point = new ECPublicKeySpec(
-                new ECPoint(number(key, "x"), number(key, "y")), curve.getParameterSpec(ECParameterSpec.class));
-        Signature verifier = Signature.getInstance("SHA" + bits.replace("521", "512") + "withECDSAinP1363Format");
-        verifier.initVerify(KeyFactory.getInstance("EC").generatePublic(point));
-        return verifier;
-    }
-
-    private static BigInteger number(JsonNode key, String field) {
-        return new BigInteger(1, decode(key.path(field).asText()));
-    }
-
-    private static byte[] decode(String text) {
-        return Base64.getUrlDecoder().decode(text);
     }
 }

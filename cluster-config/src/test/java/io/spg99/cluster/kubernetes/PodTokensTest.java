@@ -6,6 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.KeyUse;
+import com.nimbusds.jose.jwk.RSAKey;
 import io.spg99.lifecycle.http.JoinToken;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +25,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,6 +43,7 @@ class PodTokensTest {
 
     private static KeyPair rsa;
     private static KeyPair elliptic;
+    private static KeyPair otherCurve;
 
     private final AtomicInteger fetches = new AtomicInteger();
     private final PodTokens tokens = new PodTokens(this::keys, "db", InstantSource.fixed(NOW));
@@ -46,6 +52,7 @@ class PodTokensTest {
     static void makeKeys() throws GeneralSecurityException {
         rsa = pair("RSA", 2048);
         elliptic = pair("EC", 256);
+        otherCurve = pair("EC", 384);
     }
 
     private static KeyPair pair(String algorithm, int bits) throws GeneralSecurityException {
@@ -56,38 +63,30 @@ class PodTokensTest {
 
     private JsonNode keys() {
         fetches.incrementAndGet();
-        RSAPublicKey first = (RSAPublicKey) rsa.getPublic();
-        ECPublicKey second = (ECPublicKey) elliptic.getPublic();
-        return JSON.valueToTree(Map.of(
-                "keys",
-                List.of(
-                        Map.of(
-                                "kty",
-                                "RSA",
-                                "n",
-                                encode(first.getModulus().toByteArray()),
-                                "e",
-                                encode(first.getPublicExponent().toByteArray())),
-                        Map.of(
-                                "kty",
-                                "EC",
-                                "crv",
-                                "P-256",
-                                "x",
-                                encode(second.getW().getAffineX().toByteArray()),
-                                "y",
-                                encode(second.getW().getAffineY().toByteArray())))));
+        return JSON.valueToTree(new JWKSet(List.of(
+                        new RSAKey.Builder((RSAPublicKey) rsa.getPublic())
+                                .keyID("a")
+                                .keyUse(KeyUse.SIGNATURE)
+                                .algorithm(JWSAlgorithm.RS256)
+                                .build(),
+                        new ECKey.Builder(Curve.P_384, (ECPublicKey) otherCurve.getPublic()).build(),
+                        new ECKey.Builder(Curve.P_256, (ECPublicKey) elliptic.getPublic()).build()))
+                .toJSONObject());
     }
 
     private static String encode(byte[] bytes) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    private static String token(KeyPair key, String claims) throws GeneralSecurityException {
-        String text = encode("{\"kid\":\"1\"}".getBytes(StandardCharsets.UTF_8)) + "."
+    private static String unsigned(String algorithm, String claims) {
+        return encode("{\"alg\":\"%s\",\"kid\":\"1\"}".formatted(algorithm).getBytes(StandardCharsets.UTF_8)) + "."
                 + encode(claims.getBytes(StandardCharsets.UTF_8));
-        Signature signer = Signature.getInstance(
-                key.getPublic() instanceof RSAPublicKey ? "SHA256withRSA" : "SHA256withECDSAinP1363Format");
+    }
+
+    private static String token(KeyPair key, String claims) throws GeneralSecurityException {
+        boolean isRsa = key.getPublic() instanceof RSAPublicKey;
+        String text = unsigned(isRsa ? "RS256" : "ES256", claims);
+        Signature signer = Signature.getInstance(isRsa ? "SHA256withRSA" : "SHA256withECDSAinP1363Format");
         signer.initSign(key.getPrivate());
         signer.update(text.getBytes(StandardCharsets.UTF_8));
         return text + "." + encode(signer.sign());
@@ -131,6 +130,8 @@ class PodTokensTest {
                 changed.substring(0, changed.lastIndexOf('.')) + signed.substring(signed.lastIndexOf('.')),
                 Set.of("control"));
         assertRefused("malformed", "eyJa.a.a", COMPUTE);
+        assertRefused("malformed", unsigned("none", CLAIMS) + ".AAAA", COMPUTE);
+        assertRefused("has not signed", unsigned("HS256", CLAIMS) + ".AAAA", COMPUTE);
     }
 
     @Test

@@ -8,8 +8,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,12 +74,7 @@ final class Sql implements AutoCloseable {
                 settings.queueSize(),
                 Thread.ofPlatform().daemon().name("catalog-", 1).factory());
         requester = Requester.of("");
-        owners = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true) {
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
-                return size() > MOST_OWNERS;
-            }
-        });
+        owners = Caches.bounded(MOST_OWNERS);
     }
 
     private Sql(Sql shared, Requester requester) {

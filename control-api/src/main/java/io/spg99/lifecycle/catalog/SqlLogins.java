@@ -16,8 +16,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -73,12 +71,7 @@ public final class SqlLogins {
     private final Clock clock;
     private final TenantLogins directory;
 
-    private final Map<Purpose, Issued> reusable = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Purpose, Issued> eldest) {
-            return size() > MOST_REUSED;
-        }
-    });
+    private final Map<Purpose, Issued> reusable = Caches.bounded(MOST_REUSED);
 
     SqlLogins(Sql sql, Secrets secrets, Clock clock, TenantLogins directory) {
         this.sql = sql;

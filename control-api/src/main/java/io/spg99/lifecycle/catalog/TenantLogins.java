@@ -12,7 +12,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,19 +88,9 @@ final class TenantLogins {
         this.clock = clock;
         this.ttl = settings.directoryCacheTtl();
         this.knownFor = settings.directoryCacheKnown();
-        this.kept = bounded(settings.directoryCacheSize());
-        this.temporary = bounded(settings.directoryCacheSize());
-        this.plainNames =
-                Collections.synchronizedSet(Collections.newSetFromMap(bounded(settings.directoryCacheSize())));
-    }
-
-    private static <V> Map<Login, V> bounded(int size) {
-        return new LinkedHashMap<>() {
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<Login, V> eldest) {
-                return size() > size;
-            }
-        };
+        this.kept = Caches.bounded(settings.directoryCacheSize());
+        this.temporary = Caches.bounded(settings.directoryCacheSize());
+        this.plainNames = Collections.newSetFromMap(Caches.bounded(settings.directoryCacheSize()));
     }
 
     /** @param user a tenant, a role of the database's, or a login that ends */
@@ -213,7 +202,6 @@ final class TenantLogins {
                 .retry(() -> load(login), failure -> clock.instant().isBefore(end))
                 .toCompletableFuture();
         Kept question = new Kept(answer, now, known);
-        cacheOf(login).remove(login);
         cacheOf(login).put(login, question);
         answer.thenAccept(tenant -> answered(login, question, tenant.map(found -> new Known(found, now))))
                 .exceptionally(failure -> {

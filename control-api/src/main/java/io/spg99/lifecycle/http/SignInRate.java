@@ -31,7 +31,7 @@ final class SignInRate {
     private final AddressRanges proxies;
     private final InstantSource steady;
 
-    /** When each client has all its requests back. */
+    /** When each client has all its requests back. A full Caffeine cache would soon forget a new client. */
     private final Map<String, Instant> refilledAt = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Instant> eldest) {

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
-import java.net.PasswordAuthentication;
 import java.net.ProxySelector;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,7 +22,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.text.ParseException;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -84,8 +82,7 @@ record ProviderHttp(Optional<Path> caFile, Duration limit, Duration outage, Map<
         authorization.ifPresent(value -> request.header("Authorization", value));
         form.ifPresent(fields -> request.header("Content-Type", "application/x-www-form-urlencoded")
                 .POST(HttpRequest.BodyPublishers.ofString(fields)));
-        // The JDK sends this header only in its request for the tunnel.
-        proxy.flatMap(HttpsProxy::login).ifPresent(login -> request.header("Proxy-Authorization", basic(login)));
+        proxy.ifPresent(chosen -> chosen.authorize(request));
         for (int left = MOST_REPETITIONS; ; left--) {
             try {
                 Answer answer = sendOnce(request.build(), proxy);
@@ -99,11 +96,6 @@ record ProviderHttp(Optional<Path> caFile, Duration limit, Duration outage, Map<
             }
             Thread.sleep(outage.dividedBy(1L << left));
         }
-    }
-
-    private static String basic(PasswordAuthentication login) {
-        String pair = login.getUserName() + ":" + new String(login.getPassword());
-        return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Sign-ins are rare, so each request has its own connection, and a renewed CA file needs no restart. */

@@ -1,13 +1,16 @@
 package io.spg99.lifecycle.sql;
 
-import io.spg99.gateway.login.ScramClient;
+import com.ongres.scram.client.ScramClient;
+import com.ongres.scram.common.StringPreparation;
+import com.ongres.scram.common.exception.ScramException;
 import io.spg99.gateway.login.ScramExchange;
 import io.spg99.gateway.wire.BackendMessage;
 import io.spg99.gateway.wire.BackendMessage.Authentication;
 import io.spg99.gateway.wire.BackendMessage.Report;
 import io.spg99.gateway.wire.ClientMessages;
-import java.security.SecureRandom;
-import java.util.Base64;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.util.ByteString;
 
 /**
@@ -21,8 +24,13 @@ import org.apache.pekko.util.ByteString;
  */
 final class ClientLogin {
 
-    private static final SecureRandom RANDOM = new SecureRandom();
-    private static final int NONCE_BYTES = 18;
+    /**
+     * PostgreSQL's default is 4096, and owners can choose another count for their roles. The platform computes the hash
+     * when it logs in for a user, and this many iterations take some tens of milliseconds.
+     */
+    private static final int MAX_ITERATIONS = 65_536;
+
+    private static final String UNPROVEN = "the server did not prove that it knows the password";
 
     sealed interface Step {}
 
@@ -36,47 +44,73 @@ final class ClientLogin {
         LOGGED_IN
     }
 
-    private final ScramClient scram;
+    /** Empty for an empty password, which no role can have. */
+    private final Optional<ScramClient> scram;
+
     private boolean isProven;
 
     ClientLogin(String password) {
-        byte[] nonce = new byte[NONCE_BYTES];
-        RANDOM.nextBytes(nonce);
-        this.scram =
-                new ScramClient(password, Base64.getEncoder().withoutPadding().encodeToString(nonce));
+        scram = Optional.of(password)
+                .filter(text -> !text.isEmpty())
+                .map(text -> ScramClient.builder()
+                        .advertisedMechanisms(List.of(ScramExchange.SCRAM))
+                        // The server takes the user from the startup packet.
+                        .username("*")
+                        .password(text.toCharArray())
+                        .stringPreparation(StringPreparation.POSTGRESQL_PREPARATION)
+                        .build());
     }
 
     Step hear(BackendMessage message) {
         return switch (message) {
-            case Authentication authentication -> authenticate(authentication);
+            case Authentication authentication ->
+                scram.map(client -> authenticate(client, authentication))
+                        .orElseGet(() -> refused("28P01", "the password is empty"));
             case Report report -> report.error() ? new Refused(report) : Bare.LISTEN;
             default -> Bare.LISTEN;
         };
     }
 
-    private Step authenticate(Authentication message) {
+    private Step authenticate(ScramClient client, Authentication message) {
         return switch (message.kind()) {
             case SASL ->
-                new Say(GatewayConnector.bytes(
-                        out -> ClientMessages.saslInitialResponse(out, ScramExchange.SCRAM, scram.first())));
-            case SASL_CONTINUE -> prove(message.data());
-            case SASL_FINAL -> {
-                isProven = scram.isRight(message.data());
-                yield Bare.LISTEN;
-            }
-            case OK ->
-                isProven ? Bare.LOGGED_IN : refused("28000", "the server did not prove that it knows the password");
+                new Say(GatewayConnector.bytes(out -> ClientMessages.saslInitialResponse(
+                        out, ScramExchange.SCRAM, bytes(client.clientFirstMessage()))));
+            case SASL_CONTINUE -> prove(client, message.data());
+            case SASL_FINAL -> verify(client, message.data());
+            case OK -> isProven ? Bare.LOGGED_IN : refused("28000", UNPROVEN);
             case OTHER -> refused("3D000", "this database does not accept SQL over HTTP");
         };
     }
 
-    private Step prove(String serverFirst) {
+    private static Step prove(ScramClient client, String serverFirst) {
         try {
-            byte[] proof = scram.last(serverFirst);
+            int iterations = client.serverFirstMessage(serverFirst).getIterationCount();
+            if (iterations > MAX_ITERATIONS) {
+                return refused(
+                        "28000",
+                        "the password of this role was hashed with scram_iterations = " + iterations + ", but at most "
+                                + MAX_ITERATIONS + " are supported here");
+            }
+            byte[] proof = bytes(client.clientFinalMessage());
             return new Say(GatewayConnector.bytes(out -> ClientMessages.saslResponse(out, proof)));
-        } catch (ScramExchange.ScramException e) {
-            return refused(e.sqlState(), String.valueOf(e.getMessage()));
+        } catch (ScramException | IllegalArgumentException | IllegalStateException e) {
+            return refused("08P01", "malformed SCRAM message");
         }
+    }
+
+    private Step verify(ScramClient client, String serverFinal) {
+        try {
+            client.serverFinalMessage(serverFinal);
+            isProven = true;
+            return Bare.LISTEN;
+        } catch (ScramException | IllegalArgumentException | IllegalStateException e) {
+            return refused("28000", UNPROVEN);
+        }
+    }
+
+    private static byte[] bytes(Object scramMessage) {
+        return scramMessage.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     private static Step refused(String sqlState, String message) {

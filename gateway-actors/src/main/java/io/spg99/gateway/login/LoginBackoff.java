@@ -42,6 +42,7 @@ public final class LoginBackoff {
 
     private record Failures(int count, long lastNanos) {}
 
+    /** A full Caffeine cache of 10,000 addresses forgets a new guesser after only 100 others, so the order is exact here. */
     private static final class Bounded<K, V> extends LinkedHashMap<K, V> {
         private static final long serialVersionUID = 1;
         private final int limit;

@@ -1,23 +1,21 @@
 package io.spg99.gateway.server;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.spg99.gateway.login.AddressRanges;
-import io.spg99.gateway.wire.Decoded;
-import io.spg99.testing.rules.Seed;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,63 +44,71 @@ class ClientAddressesTest {
         assertEquals(inside, AddressRanges.parse(List.of(range)).contains(new InetSocketAddress(client, 1)));
     }
 
-    @Test
-    void aHeaderIsDecodedOnlyWhenComplete_andADamagedOneNeverThrows() throws Exception {
-        Random random = Seed.random();
-        for (int round = 0; round < 400; round++) {
-            byte[] address = new byte[random.nextBoolean() ? 4 : 16];
-            random.nextBytes(address);
-            InetSocketAddress client = new InetSocketAddress(InetAddress.getByAddress(address), random.nextInt(65_536));
-            byte[] header = random.nextBoolean() ? text(client) : binary(client);
-
-            assertInstanceOf(
-                    Decoded.NeedMore.class,
-                    ProxyHeader.decode(Unpooled.wrappedBuffer(header, 0, random.nextInt(1, header.length))));
-            ByteBuf whole = Unpooled.copiedBuffer(header, new byte[3]);
-            assertEquals(Decoded.message(Optional.of(client)), ProxyHeader.decode(whole));
-            assertEquals(3, whole.readableBytes());
-            header[random.nextInt(header.length)] = (byte) random.nextInt();
-            assertDoesNotThrow(() -> ProxyHeader.decode(Unpooled.wrappedBuffer(header)));
-        }
+    private static byte[] text(String line) {
+        return (line + "\r\n").getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static byte[] text(InetSocketAddress client) {
-        String host = client.getAddress().getHostAddress();
-        return "PROXY TCP%d %s %s %d 5432\r\n"
-                .formatted(host.contains(":") ? 6 : 4, host, host, client.getPort())
-                .getBytes(StandardCharsets.US_ASCII);
-    }
-
-    private static byte[] binary(InetSocketAddress client) {
-        byte[] address = client.getAddress().getAddress();
+    /** @param padding the length of an extension that says nothing */
+    private static byte[] binary(String client, int padding) {
+        byte[] address = InetAddress.ofLiteral(client).getAddress();
         return ByteBufUtil.getBytes(Unpooled.buffer()
                 .writeBytes(HexFormat.of().parseHex("0d0a0d0a000d0a515549540a21"))
                 .writeByte(address.length == 4 ? 0x11 : 0x21)
-                .writeShort(2 * address.length + 4)
+                .writeShort(2 * address.length + 7 + padding)
                 .writeBytes(address)
                 .writeBytes(address)
-                .writeShort(client.getPort())
-                .writeShort(5432));
+                .writeShort(4000)
+                .writeShort(5432)
+                .writeByte(0x04)
+                .writeShort(padding)
+                .writeZero(padding));
     }
 
     @Test
     void givenAProxiedClient_thenItsOwnAddressDecidesTheLogin(TestPostgres postgres) throws Exception {
         GatewayFixture gateway = new GatewayFixture(postgres, "trusted-proxies = [\"127.0.0.0/8\", \"::1\"]");
-        gateway.allowed = AddressRanges.parse(List.of("192.0.2.0/24"));
+        gateway.allowed = AddressRanges.parse(List.of("192.0.2.0/24", "2001:db8::/32"));
         gateway.databases.awake();
         try {
-            assertTrue(logIn(gateway, "192.0.2.7").startsWith("R"));
-            String refusal = logIn(gateway, "198.51.100.7");
+            for (byte[] header : List.of(
+                    binary("192.0.2.7", 0),
+                    binary("2001:db8::7", 4057),
+                    text("PROXY TCP4 192.0.2.7 10.0.0.1 4000 5432"),
+                    text("PROXY TCP6 2001:db8::7 ::1 4000 5432"),
+                    text("PROXY TCP6 ::ffff:192.0.2.7 ::1 4000 5432"))) {
+                assertTrue(logIn(gateway, header).startsWith("R"));
+            }
+            String refusal = logIn(gateway, binary("198.51.100.7", 0));
             assertTrue(refusal.contains("28000") && refusal.contains("198.51.100.7"), refusal);
+
+            for (byte[] withoutClient : List.of(
+                    new byte[0], text("PROXY UNKNOWN"), HexFormat.of().parseHex("0d0a0d0a000d0a515549540a20000000"))) {
+                refusal = logIn(gateway, withoutClient);
+                assertTrue(refusal.contains(InetAddress.getLoopbackAddress().getHostAddress()), refusal);
+            }
+            for (byte[] invalid : List.of(
+                    binary("2001:db8::7", 4058),
+                    text("PROXY TCP4 localhost 10.0.0.1 4000 5432"),
+                    text("PROXY TCP4 192.0.2.7 10.0.0.1 70000 5432"),
+                    text("PROXY UNKNOWN " + "x".repeat(200)),
+                    text("POST / HTTP/1.1"))) {
+                try (RawClient raw = new RawClient(gateway.server.port())) {
+                    IOException end = assertThrows(
+                            IOException.class,
+                            () -> raw.send(invalid).sslRequest().answer());
+                    assertFalse(end instanceof SocketTimeoutException);
+                }
+            }
         } finally {
             gateway.stop();
         }
     }
 
     /** Returns the message that follows the password check. */
-    private static String logIn(GatewayFixture gateway, String from) throws Exception {
+    private static String logIn(GatewayFixture gateway, byte[] header) throws Exception {
         try (RawClient raw = new RawClient(gateway.server.port())) {
-            raw.send(binary(new InetSocketAddress(from, 4000)));
+            int half = header.length / 2;
+            raw.send(Arrays.copyOf(header, half)).send(Arrays.copyOfRange(header, half, header.length));
             raw.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
             raw.message();
             return raw.message();

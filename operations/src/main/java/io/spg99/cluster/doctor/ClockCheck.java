@@ -1,14 +1,11 @@
 package io.spg99.cluster.doctor;
 
 import io.spg99.cluster.input.NodeAddresses;
-import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,7 +14,7 @@ record ClockCheck(String seed, int statusPort, Clock clock) implements Check {
 
     private static final String NAME = "clocks";
 
-    private static final int LIMIT_MILLIS = 10_000;
+    private static final Duration LIMIT = Duration.ofSeconds(10);
 
     /** Times in logs, and the time of a restore, are off by this much. The header has whole seconds. */
     private static final Duration NOTICEABLE = Duration.ofSeconds(2);
@@ -44,21 +41,11 @@ record ClockCheck(String seed, int statusPort, Clock clock) implements Check {
 
     private Optional<Instant> time(String host) {
         try {
-            HttpURLConnection request = (HttpURLConnection) new URI("http://%s:%d/health".formatted(host, statusPort))
-                    .toURL()
-                    .openConnection(Proxy.NO_PROXY);
-            request.setConnectTimeout(LIMIT_MILLIS);
-            request.setReadTimeout(LIMIT_MILLIS);
-            request.setInstanceFollowRedirects(false);
-            try {
-                request.connect();
-                return Optional.of(request.getDate())
-                        .filter(millis -> millis > 0)
-                        .map(Instant::ofEpochMilli);
-            } finally {
-                request.disconnect();
-            }
-        } catch (IOException | URISyntaxException e) {
+            return new StatusPort(host, statusPort)
+                    .health(LIMIT)
+                    .flatMap(response -> response.headers().firstValue("Date"))
+                    .map(date -> DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from));
+        } catch (DateTimeParseException e) {
             return Optional.empty();
         }
     }

@@ -1,15 +1,12 @@
 package io.spg99.cluster.doctor;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.cluster.input.NodeAddresses;
 import io.spg99.lifecycle.http.Health;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
-import java.net.URISyntaxException;
+import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,9 +23,7 @@ record ZoneCheck(NodeAddresses node, String zone) implements Check {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Several seeds are asked in turn, within the doctor's time limit. */
-    private static final int LIMIT_MILLIS = 2000;
-
-    private static final int MOST_BYTES = 1 << 20;
+    private static final Duration LIMIT = Duration.ofSeconds(4);
 
     @Override
     public String name() {
@@ -67,21 +62,15 @@ record ZoneCheck(NodeAddresses node, String zone) implements Check {
 
     /** Returns empty unless a control node runs there and has finished its start. */
     private Optional<JsonNode> health(String host) {
+        String body = new StatusPort(host, node.statusPort())
+                .health(LIMIT)
+                .filter(response -> response.statusCode() == 200)
+                .map(HttpResponse::body)
+                .orElse("");
         try {
-            HttpURLConnection request =
-                    (HttpURLConnection) new URI("http://%s:%d/health".formatted(host, node.statusPort()))
-                            .toURL()
-                            .openConnection(Proxy.NO_PROXY);
-            request.setConnectTimeout(LIMIT_MILLIS);
-            request.setReadTimeout(LIMIT_MILLIS);
-            request.setInstanceFollowRedirects(false);
-            try (InputStream body = request.getInputStream()) {
-                return Optional.of(JSON.readTree(body.readNBytes(MOST_BYTES)))
-                        .filter(health -> health.path("roles").has("control"));
-            } finally {
-                request.disconnect();
-            }
-        } catch (IOException | URISyntaxException e) {
+            return Optional.of(JSON.readTree(body))
+                    .filter(health -> health.path("roles").has("control"));
+        } catch (JsonProcessingException e) {
             return Optional.empty();
         }
     }

@@ -11,6 +11,9 @@ import java.util.function.ToLongFunction;
 /**
  * A cache with a limited weight, which drops the least recently used entry first. A new entry also drops those that
  * nobody has used for a while, because nothing tells the cache when an object is deleted. Thread-safe.
+ *
+ * <p>Caffeine keeps the entries that were used most often. In a full cache, a database that has just woken would then
+ * read its indexes from object storage up to four times, and scans would decompress their groups up to three times.
  */
 final class RecentlyUsed<K, V> {
 

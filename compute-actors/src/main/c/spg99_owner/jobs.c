@@ -122,7 +122,7 @@ refuse_extension(void)
     {
         errcode(ERRCODE_FEATURE_NOT_SUPPORTED);
         errmsg_internal("cannot create the extension pg_cron now, because the platform could not schedule its jobs");
-        errhint("A node of an older release may be a member, or the system database may be unavailable.");
+        errhint("The system database may be unavailable.");
         errfinish(__FILE__, __LINE__, __func__);
     }
 }

@@ -67,8 +67,7 @@ public enum DatabaseSetting {
             "session",
             "The pool mode of roles other than the owner, from their next login.",
             INHERITED,
-            FOR_BRANCH_KEYS,
-            new OldestFormat(7)),
+            FOR_BRANCH_KEYS),
     ALLOWED_ADDRESSES(
             CONNECTIONS,
             new ValueType.Addresses(),
@@ -82,20 +81,13 @@ public enum DatabaseSetting {
             "false",
             "Whether consumers may stream changes. Off drops all slots.",
             new Guard("can_scale", "drops all slots"),
-            new WidensAccess("lets consumers read all changes"),
-            new OldestFormat(5)),
-    REPLICAS(
-            REPLICATION,
-            new ValueType.Count(5),
-            "0",
-            "The most read replicas that may run: 0 to 5.",
-            new OldestFormat(5)),
+            new WidensAccess("lets consumers read all changes")),
+    REPLICAS(REPLICATION, new ValueType.Count(5), "0", "The most read replicas that may run: 0 to 5."),
     STANDBY(
             REPLICATION,
             new ValueType.Flag(),
             "false",
-            "Whether a second server follows, and takes over after a crash.",
-            new OldestFormat(13)),
+            "Whether a second server follows, and takes over after a crash."),
     MAX_STORAGE_BYTES(
             LIMITS,
             ByteLimit.SIZE,
@@ -103,8 +95,7 @@ public enum DatabaseSetting {
             "The most that tables and indexes may take: 10GB, 512MiB, none.",
             INHERITED,
             FOR_BRANCH_KEYS,
-            TENANTS_ONLY_LOWER,
-            new OldestFormat(5)),
+            TENANTS_ONLY_LOWER),
     MAX_WAL_RATE(
             LIMITS,
             ByteLimit.RATE,
@@ -112,8 +103,7 @@ public enum DatabaseSetting {
             "The most WAL that the database may write: 20MB/s, none.",
             INHERITED,
             FOR_BRANCH_KEYS,
-            TENANTS_ONLY_LOWER,
-            new OldestFormat(5)),
+            TENANTS_ONLY_LOWER),
     HISTORY_RETENTION(
             DELETION,
             new ValueType.Period(),
@@ -126,8 +116,7 @@ public enum DatabaseSetting {
             new PointSchedule.Type(),
             PointSchedule.NONE,
             "The restore points to keep: daily=7,weekly=4,monthly=12; or none.",
-            new Guard("can_delete", "deletes scheduled restore points"),
-            new OldestFormat(17)),
+            new Guard("can_delete", "deletes scheduled restore points")),
     EXPIRES_AT(
             DELETION,
             new ValueType.Expiry(),
@@ -142,15 +131,13 @@ public enum DatabaseSetting {
             "Whether SQL in the tenant's other databases may drop or rename it.",
             GUARDED_WHEN_ON,
             new Guard("can_delete", "lets SQL drop the database"),
-            new WidensAccess("lets SQL rename the database"),
-            new OldestFormat(7)),
+            new WidensAccess("lets SQL rename the database")),
     SHARED_ROLES(
             CONNECTIONS,
             new ValueType.Flag(),
             "false",
             "Whether it has the roles of the tenant's database postgres.",
-            new WidensAccess("admits more roles"),
-            new OldestFormat(8)),
+            new WidensAccess("admits more roles")),
     JOBS(
             POSTGRES,
             new ValueType.Flag(),
@@ -158,8 +145,7 @@ public enum DatabaseSetting {
             "Whether scheduled jobs run. It is off in a branch and after a restore.",
             FOR_BRANCH_KEYS,
             GUARDED_WHEN_ON,
-            new Guard("can_create_db", "runs the jobs' commands"),
-            new OldestFormat(11)),
+            new Guard("can_create_db", "runs the jobs' commands")),
     OUTGOING_CONNECTIONS(
             CONNECTIONS,
             new ValueType.Flag(),
@@ -173,8 +159,7 @@ public enum DatabaseSetting {
             new ValueType.Flag(),
             "false",
             "Whether every deletion, expiry, reset and rename is refused.",
-            new Guard("can_delete", "allows its deletion"),
-            new OldestFormat(7)),
+            new Guard("can_delete", "allows its deletion")),
     LOCALE(
             POSTGRES,
             new SortOrder(),
@@ -182,8 +167,7 @@ public enum DatabaseSetting {
             "The sort order of text, fixed at creation: C.UTF-8, en-US, de.",
             INHERITED,
             FIXED,
-            FOR_BRANCH_KEYS,
-            new OldestFormat(7)),
+            FOR_BRANCH_KEYS),
     LC_CTYPE(
             POSTGRES,
             new ValueType.Choice(List.of(SortOrder.CODE_POINTS, "C")),
@@ -191,16 +175,14 @@ public enum DatabaseSetting {
             "With C, only ASCII letters count as letters. It is fixed at creation.",
             INHERITED,
             FIXED,
-            FOR_BRANCH_KEYS,
-            new OldestFormat(8)),
+            FOR_BRANCH_KEYS),
     PRELOAD_LIBRARIES(
             POSTGRES,
             new LibraryNames(),
             LibraryNames.NONE,
             "The libraries that the server preloads, with commas; or none.",
             INHERITED,
-            new WidensAccess("changes what the server runs and logs"),
-            new OldestFormat(11));
+            new WidensAccess("changes what the server runs and logs"));
 
     /** This value resets any setting to the value of a new database. */
     public static final String RESET = "default";

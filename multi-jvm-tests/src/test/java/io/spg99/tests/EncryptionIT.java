@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.cluster.recovery.Recoveries;
-import io.spg99.storage.agent.Statements;
 import io.spg99.storage.encryption.BucketKeyFile;
 import io.spg99.storage.encryption.BucketKeys;
 import io.spg99.storage.encryption.EncryptedStore;
@@ -20,7 +18,6 @@ import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.EncryptedBucket;
 import io.spg99.tests.process.JavaProcess;
-import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -106,7 +103,6 @@ class EncryptionIT {
         Path copy = recovered.resolve("objects");
         List<String> secrets;
         try (DevProcess dev = DevProcess.start(data, withKeys)) {
-            assertEquals(22, catalogVersion(dev));
             secrets = storeSecrets(dev);
             rotate(dev, platform);
             BucketKeys rotated = new BucketKeyFile(keyFile).keys();
@@ -146,14 +142,6 @@ class EncryptionIT {
         assertEquals(lost, new BucketKeyFile(keyFile).keys());
         try (DevProcess dev = DevProcess.start(recovered, withKeys)) {
             assertEquals(row + ",second", query(dev, "app", ROWS));
-        }
-    }
-
-    /** From version 22 on, older programs refuse to start, and their Pageservers get no work. */
-    private static int catalogVersion(DevProcess dev) throws IOException, SQLException {
-        try (Connection system = WriterAgent.ofSystem(dev).connect(Recoveries.DATABASE_NAME)) {
-            return Integer.parseInt(Statements.column(system, "SELECT max(version) FROM catalog.migration")
-                    .getFirst());
         }
     }
 
@@ -284,7 +272,6 @@ class EncryptionIT {
             execute(dev, "INSERT INTO secret VALUES ('second')");
             BucketRecovery.branch(dev, "app", "preview");
             sleep(dev);
-            assertTrue(catalogVersion(dev) < 22);
             plain.backUpKeys();
             plain.awaitCheck("demo/preview");
 

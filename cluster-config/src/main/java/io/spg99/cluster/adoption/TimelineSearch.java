@@ -10,7 +10,6 @@ import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,16 +37,11 @@ public final class TimelineSearch implements UnknownTimelines {
 
     private final ActorSystem<?> system;
     private final Supplier<CompletionStage<Set<TimelineId>>> inUse;
-    private final Supplier<Optional<String>> whyNoSeals;
 
     /** @param inUse reads from the journal which timelines the databases use */
-    public TimelineSearch(
-            ActorSystem<?> system,
-            Supplier<CompletionStage<Set<TimelineId>>> inUse,
-            Supplier<Optional<String>> whyNoSeals) {
+    public TimelineSearch(ActorSystem<?> system, Supplier<CompletionStage<Set<TimelineId>>> inUse) {
         this.system = system;
         this.inUse = inUse;
-        this.whyNoSeals = whyNoSeals;
     }
 
     @Override
@@ -64,10 +58,6 @@ public final class TimelineSearch implements UnknownTimelines {
 
     @Override
     public CompletionStage<Source> locate(TimelineId id) {
-        Optional<String> refusal = whyNoSeals.get();
-        if (refusal.isPresent()) {
-            return CompletableFuture.failedStage(new Refused(Kind.CONFLICT, refusal.get()));
-        }
         return requireUnknown(id)
                 .thenApply(timeline -> timeline.source()
                         .orElseThrow(() -> new Refused(

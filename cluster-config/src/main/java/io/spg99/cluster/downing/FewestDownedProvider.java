@@ -12,9 +12,6 @@ import scala.concurrent.duration.FiniteDuration;
 /** What {@code pekko.cluster.downing-provider-class} names. It takes Pekko's own settings; other strategies than {@code keep-majority} are Pekko's, too. */
 public final class FewestDownedProvider extends DowningProvider {
 
-    /** A member with this role does not count leaving members for its side of a partition. Release 0.4.0 does. */
-    public static final String ROLE = "ignores-leaving-members";
-
     private static final String KEEP_MAJORITY = "keep-majority";
 
     private final ActorSystem system;

@@ -21,9 +21,6 @@ import org.apache.pekko.cluster.MemberStatus;
  * down               no                     yes, because it may not have learned that
  * leaving, exiting   no                     no, because a member that leaves is the first to know
  * </pre>
- *
- * <p>Release 0.4.0 counts the leaving members of its own side. So they do count for a side on which it may decide.
- * Exiting members still do not, because they are never heard, and may be on this side.
  */
 final class WinningSide {
 
@@ -44,10 +41,7 @@ final class WinningSide {
         if (here.stream().noneMatch(isControl)) {
             return others.stream().noneMatch(isControl);
         }
-        boolean hasEarlierRelease = !others.stream().allMatch(member -> member.hasRole(FewestDownedProvider.ROLE));
-        List<Member> there = others.stream()
-                .filter(member -> !leaves(member) || (hasEarlierRelease && is(member, MemberStatus.leaving())))
-                .toList();
+        List<Member> there = others.stream().filter(member -> !leaves(member)).toList();
         long more = here.stream().filter(isControl).count()
                 - there.stream().filter(isControl).count();
         if (more == 0) {

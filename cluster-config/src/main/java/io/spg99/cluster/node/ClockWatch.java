@@ -1,6 +1,5 @@
 package io.spg99.cluster.node;
 
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.storage.time.ClockJumps;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
@@ -193,9 +192,7 @@ final class ClockWatch {
         List<Member> first = new ArrayList<>();
         List<Member> further = new ArrayList<>();
         for (Member member : state.getMembers()) {
-            if (member.hasRole(Format.V12.role())
-                    && uid(member) != uid(cluster.selfMember())
-                    && !state.unreachable().contains(member)) {
+            if (uid(member) != uid(cluster.selfMember()) && !state.unreachable().contains(member)) {
                 (hosts.add(member.address().getHost()) ? first : further).add(member);
             }
         }

@@ -16,7 +16,6 @@ import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.ColdStarts;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseCatalog;
@@ -40,6 +39,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.role.CatalogRoles;
 import io.spg99.lifecycle.role.RoleListener;
+import io.spg99.lifecycle.sibling.SiblingClient;
 import io.spg99.storage.history.HistoryClient;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
@@ -90,7 +90,6 @@ final class ComputeRole {
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
-    private final ManifestFormats formats;
     private final GapWatch gaps;
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
@@ -105,11 +104,10 @@ final class ComputeRole {
     private volatile RoutineCommits routine =
             mark -> CompletableFuture.completedStage(new RoutineCommits.Answer(false, mark));
 
-    private ComputeRole(NodeContext node, StorageDiscovery discovery, ManifestFormats formats, GapWatch gaps) {
+    private ComputeRole(NodeContext node, StorageDiscovery discovery, GapWatch gaps) {
         this.node = node;
         this.discovery = discovery;
         this.storage = node.resources().storage();
-        this.formats = formats;
         this.gaps = gaps;
         this.histories =
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
@@ -134,13 +132,13 @@ final class ComputeRole {
                 .register(node.resources().meters());
         this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
         SourcePolicies.of(node.system()).forEach(storage.compute().orElseThrow()::allowSources);
-        storage.compute().orElseThrow().reachSiblingsThrough(Siblings.client(node.system()));
+        storage.compute().orElseThrow().reachSiblingsThrough(new SiblingClient(node.system()));
         this.services = startServices();
     }
 
     /** Waits until the node's storage is open, and then starts the actors that run generations on this node. */
-    static ComputeRole start(NodeContext node, StorageDiscovery discovery, ManifestFormats formats, GapWatch gaps) {
-        return new ComputeRole(node, discovery, formats, gaps);
+    static ComputeRole start(NodeContext node, StorageDiscovery discovery, GapWatch gaps) {
+        return new ComputeRole(node, discovery, gaps);
     }
 
     /** Offers this node as a host of the system database, which is a cluster singleton. */
@@ -165,8 +163,7 @@ final class ComputeRole {
     void hostDatabases(ShardedDatabases databases, Catalog catalog, MeterBook usage, Drain drain) {
         routine = catalog.metrics()::onlyBatchesSince;
         SharedRoles roles = storage.compute().orElseThrow().roles();
-        roles.use(new CatalogRoles(
-                catalog, RoleListener.all(node.system()), format -> NodeList.membersWithout(node.system(), format)));
+        roles.use(new CatalogRoles(catalog, RoleListener.all(node.system())));
         node.spawn(RoleListener.create(roles), "role-listener");
         node.repeat(
                 EndedLogins.INTERVAL,
@@ -177,14 +174,12 @@ final class ComputeRole {
                                 new ColdStarts(node.resources().meters()),
                                 usage)
                         .with(history(systemTimeline.recovery())
-                                .with(deletions(catalog))
+                                .with(new DeletionPolicy(DeletionPolicy.configuredPeriod(node.config())))
                                 .withDeletionTime(gaps::at))
                         .with(startReplicaServices())
                         .with(SchedulerServices.from(
                                         node.config(),
                                         storage.compute().orElseThrow()::hasWaitingStarts,
-                                        () -> Feature.JOBS.require(
-                                                catalog, format -> NodeList.membersWithout(node.system(), format)),
                                         node.resources().meters())
                                 .withListeners(
                                         id -> ListenerService.awaitListeners(node.system(), id, LISTENERS_LIMIT))),
@@ -217,18 +212,10 @@ final class ComputeRole {
                 node.config(), placement, new ReplicaMetrics(node.resources().meters()));
     }
 
-    private DeletionPolicy deletions(Catalog catalog) {
-        return catalog.deleted()
-                .policy(
-                        DeletionPolicy.configuredPeriod(node.config()),
-                        () -> NodeList.membersWithout(node.system(), Feature.UNDELETE.format()));
-    }
-
     private HistoryServices history(int recovery) {
         return new HistoryServices(
                 histories,
                 recovery,
-                formats::whyNoSeals,
                 lags,
                 group -> discovery.reportingGroups().contains(group),
                 DeletionPolicy.FINAL,
@@ -258,7 +245,7 @@ final class ComputeRole {
                         storage.objects(),
                         config.getDuration("spg99.pageserver.retention"),
                         ClusterClock.CLOCK,
-                        formats::allowsDeletion),
+                        () -> true),
                 () -> gaps.at(ClusterClock.now()));
         node.repeat(SWEEP_INTERVAL, () -> sweep(deletion));
         return new DatabaseServices(

@@ -133,7 +133,7 @@ final class ControlRole {
     }
 
     /** Serves the whole API, and takes over the port of the early API if that was started. */
-    void start(Catalog catalog, ShardedDatabases databases, ManifestFormats formats, Meter usage) throws IOException {
+    void start(Catalog catalog, ShardedDatabases databases, Meter usage) throws IOException {
         this.catalog = catalog;
         KeyRotation rotation = RotationPart.startControl(node, catalog, nodes);
         if (settings.member().tls().isPresent()) {
@@ -160,9 +160,9 @@ final class ControlRole {
                 nodes,
                 usage,
                 Optional.of(settings.secrets().apiMark()),
-                new GatedHistories(databases, formats),
+                databases,
                 Optional.of(rotation),
-                Optional.of(unknownTimelines(catalog, formats)));
+                Optional.of(unknownTimelines(catalog)));
         startApi(apiSettings(), services);
         Reconciler reconciler = new Reconciler(catalog, databases);
         reconciler.bindTo(node.resources().meters());
@@ -170,9 +170,8 @@ final class ControlRole {
         JobWaker jobs = new JobWaker(catalog, databases, system, ClusterClock.CLOCK);
         jobs.metric().register(node.resources().meters());
         jobs.keepRunning();
-        PatchGate.start(node, catalog, nodes::membersWithout);
-        node.spawn(
-                GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");
+        node.spawn(PatchGate.create(), "patch-gate");
+        node.spawn(GroupDrainer.create(catalog, databases, health.groups()), "group-drainer");
         SqlRunner sql = new SqlRunner(
                 system, SqlSettings.from(system.settings().config()), services.gatewayAddress(), services::currentCa);
         SubscriptionProbe probe =
@@ -199,10 +198,10 @@ final class ControlRole {
                         system.executionContext());
     }
 
-    private TimelineSearch unknownTimelines(Catalog catalog, ManifestFormats formats) {
+    private TimelineSearch unknownTimelines(Catalog catalog) {
         StoredDatabases journal = catalog.storedDatabases(SerializationExtension.get(system));
         return new TimelineSearch(
-                system, () -> journal.timelinesInUse(settings.member().recovery()), formats::whyNoSeals);
+                system, () -> journal.timelinesInUse(settings.member().recovery()));
     }
 
     /** Blocks. */

@@ -10,7 +10,6 @@ import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.compute.generation.Placement;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.database.Evacuation;
 import io.spg99.lifecycle.database.NodeStates;
 import io.spg99.lifecycle.database.ShardedDatabases;
@@ -62,7 +61,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 node.resources().storage().builds()::names,
                 Optional.of(compute.memory()),
                 (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build),
-                member -> hasRole(Cluster.get(node.system()), member, Format.V14.role()));
+                member -> true);
         this.placement = new Placement(here, states, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
         states.reportLightUse(compute.cpu()::hasLightUse);

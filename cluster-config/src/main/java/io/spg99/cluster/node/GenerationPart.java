@@ -11,6 +11,7 @@ import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.PlatformArchitecture;
 import io.spg99.compute.replica.ReplicaHost;
+import io.spg99.lifecycle.sibling.SiblingClient;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
@@ -112,7 +113,7 @@ final class GenerationPart implements PartNode.Part {
             pages.follower()
                     .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
             SourcePolicies.of(context.getSystem()).forEach(compute::allowSources);
-            compute.reachSiblingsThrough(Siblings.client(context.getSystem()));
+            compute.reachSiblingsThrough(new SiblingClient(context.getSystem()));
             context.spawn(ReplicaHost.create(compute), "replica-host");
             return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));
         });

@@ -2,13 +2,11 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.spg99.cluster.downing.FewestDownedProvider;
 import io.spg99.cluster.downing.MemberStandings;
 import io.spg99.cluster.pacing.GossipPacer;
 import io.spg99.cluster.pacing.JoinPacer;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.lifecycle.catalog.Format;
-import io.spg99.lifecycle.database.ShardedDatabases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +39,25 @@ final class Membership {
 
     /** Among a member's own settings: a list of further cluster roles. */
     static final String MORE_ROLES = "spg99.member-roles";
+
+    /** Only release 0.6.0 reads these roles. It turns a feature off beside a member that lacks one. */
+    private static final List<String> ROLES_FOR_PREVIOUS_RELEASE = List.of(
+            "reads-format-3",
+            "reads-format-5",
+            "reads-format-7",
+            "reads-format-8",
+            "reads-format-9",
+            "reads-format-10",
+            "reads-format-11",
+            "reads-format-12",
+            "reads-format-13",
+            "reads-format-14",
+            "reads-format-15",
+            "reads-format-16",
+            "knows-safekeeper-groups",
+            "ignores-leaving-members",
+            "names-waiting-clients",
+            "sleeps-if-unused");
 
     /** The list of nodes shows this version. Members learn what another one can do from its roles instead. */
     private static final String VERSION = BuildVersion.read().orElse("0.0.0");
@@ -144,12 +161,7 @@ final class Membership {
             Zones.configured(common).map(Zones::role).ifPresent(roles::add);
         }
         Stream.of(Format.values()).map(Format::role).forEach(roles::add);
-        roles.add(ManifestFormats.READS_FORMAT_10);
-        roles.add(FewestDownedProvider.ROLE);
-        if (settings.roles().contains(Role.COMPUTE)) {
-            roles.add(ShardedDatabases.NAMES_CLIENTS);
-            roles.add(ShardedDatabases.SLEEPS_IF_UNUSED);
-        }
+        roles.addAll(ROLES_FOR_PREVIOUS_RELEASE);
         // Only 'spg99 dev' and the parts that join it run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {
             own.put(SourcePolicy.SETTING, List.of("127.0.0.0/8", "::1"));

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.sibling.MaintenanceLogins;
+import io.spg99.lifecycle.sibling.SiblingClient;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.thread.Blocking;
@@ -148,13 +149,18 @@ public final class Node {
         ActorSystem<Void> system = startActorSystem(settings, common, journal.address(), resources);
         writer.ifPresent(resources::add);
         Node node = new Node(new NodeContext(settings, pki, system, resources), journal, gateway);
+        Floor floor = Floor.follow(system, settings.knowsDatabases(), waiting);
         try {
-            node.startRoles(binaries, earlier, waiting);
+            node.startRoles(floor, binaries, earlier, waiting);
             node.health.onStarted();
             MemberStandings.announceStarted(system);
             return node;
         } catch (IOException | SQLException | RuntimeException e) {
             node.stopAllButGateway(Deadline.in(FAILED_START_STOP_LIMIT));
+            // The refusal has ended the ActorSystem, and that may have caused any other failure.
+            if (floor.passed().isCompletedExceptionally()) {
+                throw new CompletionException(floor.passed().exceptionNow());
+            }
             throw e instanceof CompletionException completion ? completion : new CompletionException(e);
         }
     }
@@ -188,7 +194,10 @@ public final class Node {
 
     /** First starts what needs no journal, because the system database that holds the journal depends on it. */
     private void startRoles(
-            CompletableFuture<PostgresBinaries> binaries, Optional<CarryOver> earlier, Consumer<String> waiting)
+            Floor floor,
+            CompletableFuture<PostgresBinaries> binaries,
+            Optional<CarryOver> earlier,
+            Consumer<String> waiting)
             throws IOException, SQLException {
         boolean tls = settings.member().tls().isPresent();
         watchControlNodes();
@@ -205,9 +214,8 @@ public final class Node {
         // The next steps can take long, and the shard coordinator must not wait for this node meanwhile.
         Optional<ShardedDatabases> region =
                 settings.has(Role.COMPUTE) ? Optional.of(ShardedDatabases.join(system)) : Optional.empty();
-        ManifestFormats formats = ManifestFormats.of(context);
         if (settings.has(Role.PAGESERVER)) {
-            PageserverRole.start(context, formats, clockCompared::isDone, gaps);
+            PageserverRole.start(context, clockCompared::isDone, gaps);
         }
         if (settings.has(Role.COMPUTE)) {
             context.resources()
@@ -217,7 +225,7 @@ public final class Node {
                     .ifPresent(actor -> context.spawn(actor, "page-services"));
         }
         Optional<ComputeRole> compute = settings.has(Role.COMPUTE)
-                ? Optional.of(ComputeRole.start(context, discovery, formats, gaps))
+                ? Optional.of(ComputeRole.start(context, discovery, gaps))
                 : Optional.empty();
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             context.spawn(
@@ -235,6 +243,7 @@ public final class Node {
         }
         StartupWait wait = new StartupWait(context, excluded, waiting);
         if (!settings.knowsDatabases()) {
+            wait.forCluster(floor.passed());
             wait.untilMemberIsUp();
             return;
         }
@@ -245,11 +254,15 @@ public final class Node {
         if (journal.isInSystemDatabase()) {
             connectSystemDatabase(compute, wait);
         }
+        // A node that may not join must leave the journal and the catalog as they are.
+        wait.forCluster(floor.passed());
         if (settings.has(Role.COMPUTE)) {
             journal.prepare(earlier, binaries.join());
         }
         wait.forCluster(clockCompared);
-        serveDatabases(compute, region, gatewaySettings, formats, wait);
+        Catalog catalog = journal.openCatalog(context);
+        floor.onCatalogOpen();
+        serveDatabases(catalog, compute, region, gatewaySettings, wait);
     }
 
     private void watchForRecovery() throws IOException {
@@ -308,13 +321,12 @@ public final class Node {
     }
 
     private void serveDatabases(
+            Catalog catalog,
             Optional<ComputeRole> compute,
             Optional<ShardedDatabases> region,
             Optional<GatewaySettings> gatewaySettings,
-            ManifestFormats formats,
             StartupWait wait)
-            throws IOException, SQLException {
-        Catalog catalog = journal.openCatalog(context);
+            throws IOException {
         gaps.follow(catalog.clock());
         discovery.pageservers().onCatalogOpen(catalog::requires);
         Metering metering = new Metering(catalog, gateway);
@@ -328,12 +340,12 @@ public final class Node {
             wait.until(GatewayRole.tryLogin(catalog.directory(), databases), "Waiting for a compute node to answer.");
         }
         gatewaySettings.ifPresent(prepared -> gateway.start(
-                prepared, new MaintenanceLogins(catalog.directory(), Siblings.client(system)), databases));
+                prepared, new MaintenanceLogins(catalog.directory(), new SiblingClient(system)), databases));
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
             ControlInspections.start(
                     system, catalog, discovery.pageservers(), journal.isInSystemDatabase(), health::onScrubbed);
-            control.start(catalog, databases, formats, metering.usage());
+            control.start(catalog, databases, metering.usage());
         }
         awaitCompute.run();
     }

@@ -7,8 +7,6 @@ import io.spg99.cluster.system.JournalAddress;
 import io.spg99.cluster.system.SystemWriter;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogSettings;
-import io.spg99.lifecycle.catalog.Feature;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.storage.agent.AgentSession;
@@ -97,25 +95,6 @@ final class NodeJournal {
                 random,
                 ClusterClock.CLOCK);
         node.resources().add(catalog);
-        if (node.settings().member().recovery() > 0) {
-            // The timelines of a recovery share layers with the former ones.
-            catalog.refuseOlderPrograms().toCompletableFuture().join();
-        }
-        if (ObjectStorage.keyFile(node.config()).isPresent() && node.settings().has(Role.COMPUTE)) {
-            recordEncryption(node, catalog);
-        }
         return catalog;
-    }
-
-    /** The first attempt ends before {@link PageserverGate} asks the catalog. */
-    private static void recordEncryption(NodeContext node, Catalog catalog) {
-        Format format = Feature.ENCRYPTION.format();
-        if (catalog.requires(format).toCompletableFuture().join()) {
-            return;
-        }
-        EncryptionRecord record =
-                new EncryptionRecord(node.resources().storage().objects(), () -> catalog.require(format));
-        record.attempt();
-        node.repeat(EncryptionRecord.RETRY, record::attempt);
     }
 }

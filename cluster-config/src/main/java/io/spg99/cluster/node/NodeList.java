@@ -1,6 +1,5 @@
 package io.spg99.cluster.node;
 
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.http.ClusterNodes;
@@ -99,22 +98,8 @@ final class NodeList implements ClusterNodes {
     }
 
     @Override
-    public List<String> olderMembers() {
-        return membersWithout(Format.V5);
-    }
-
-    @Override
-    public List<String> membersWithoutFormat7() {
-        return membersWithout(Format.V7);
-    }
-
-    @Override
     public List<String> membersWithout(Format format) {
         return membersWithout(system, format);
-    }
-
-    static boolean hasMemberWithout(ActorSystem<?> system, Feature feature) {
-        return !membersWithout(system, feature.format()).isEmpty();
     }
 
     /** Returns the {@code host:port} of each member, reachable or not, that does not know this format. */

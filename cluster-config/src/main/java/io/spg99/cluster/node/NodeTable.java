@@ -97,9 +97,6 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
         if (row.member().filter(member -> !member.named()).isPresent()) {
             return Optional.of("is a part of 'spg99 dev', which cannot be drained: stop its process instead");
         }
-        if (!row.facts().drainable()) {
-            return Optional.of("runs an earlier release, which cannot be drained: stop it and upgrade it instead");
-        }
         String name = row.node().name();
         if (row.facts().has(Role.COMPUTE)
                 && !row.node().drained()

@@ -6,7 +6,6 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.replica.ReplicaHost;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.MessageTooLargeException;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
@@ -48,8 +47,6 @@ final class OversizedMessages implements Extension {
 
     private static final Duration REPORTED_FOR = Duration.ofMinutes(15);
 
-    private final ActorSystem<?> system;
-
     /** By the name of the message's class. */
     private final Map<String, Deadline> reportedUntil = new ConcurrentHashMap<>();
 
@@ -59,7 +56,6 @@ final class OversizedMessages implements Extension {
     }
 
     private OversizedMessages(ActorSystem<?> system) {
-        this.system = system;
         Behavior<Dropped> listener = Behaviors.receiveMessage(dropped -> {
             if (dropped.reason().startsWith(REASON)) {
                 onDropped(WrappedMessage.unwrap(dropped.message()), Adapter.toTyped(dropped.recipient()));
@@ -79,18 +75,13 @@ final class OversizedMessages implements Extension {
         return reportedUntil.keySet().stream()
                 .sorted()
                 .map(type -> new Fault(
-                        kind(),
+                        Kind.MESSAGE,
                         node,
                         type,
                         "%s could not send the message %s to another node, because it is too large"
                                 .formatted(node, type),
                         "report this as a bug of SPG99, with the lines of the node's log that contain 'oversized'"))
                 .toList();
-    }
-
-    /** An earlier release cannot read a report with a kind that it does not know. */
-    private Kind kind() {
-        return NodeList.membersWithout(system, Format.V12).isEmpty() ? Kind.MESSAGE : Kind.MEMBER;
     }
 
     private void onDropped(Object message, ActorRef<Object> recipient) {

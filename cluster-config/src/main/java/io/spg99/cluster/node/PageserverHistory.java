@@ -43,7 +43,6 @@ record PageserverHistory(
         Pins pins,
         CommitReader reader,
         RedoWorker redo,
-        ManifestFormats formats,
         PageserverInspections inspections,
         PostgresBuilds installed)
         implements HistoryWork {
@@ -53,16 +52,9 @@ record PageserverHistory(
         uploader.archive(base, history, end, sources);
     }
 
-    /**
-     * An older member may have joined since the request was accepted. The seal then waits for it to leave. It ends when
-     * its timeline is deleted, which is how an operation that was cancelled stops its work.
-     */
+    /** A seal ends when its timeline is deleted, which is how an operation that was cancelled stops its work. */
     @Override
     public Sealed seal(SealRequest request) throws IOException {
-        Optional<String> refusal = formats.whyNoSeals();
-        if (refusal.isPresent()) {
-            throw new IOException(refusal.get());
-        }
         Optional<Sealed> sealed = WatchedWork.run(() -> deletion.isDeleted(request.timeline(), pins), () -> {
             snapshots.await(request);
             return sealer.seal(reader.resolve(request, ClusterClock.now()));

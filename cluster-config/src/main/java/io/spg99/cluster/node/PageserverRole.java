@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.adoption.BucketService;
 import io.spg99.cluster.adoption.BucketTimelines;
@@ -33,6 +34,7 @@ import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.LineageChunking;
+import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
@@ -53,14 +55,15 @@ final class PageserverRole {
 
     private static final String PORT = "spg99.pageserver.port";
 
+    private static final String MAX_MANIFEST_VERSION = "spg99.pageserver.max-manifest-version";
+
     /** The directory of a seal or a snapshot can take gigabytes, so only a few may wait for their deletion. */
     private static final int DIRECTORIES_IN_TRASH = 2;
 
     private PageserverRole() {}
 
     /** Waits until the node's storage is open. */
-    static void start(NodeContext node, ManifestFormats formats, BooleanSupplier clockCompared, GapWatch gaps)
-            throws IOException {
+    static void start(NodeContext node, BooleanSupplier clockCompared, GapWatch gaps) throws IOException {
         NodeResources.Storage storage = node.resources().storage();
         Config config = node.config();
         PageserverSettings settings = PageserverSettings.defaults()
@@ -82,9 +85,9 @@ final class PageserverRole {
                 ReadThroughLibrary.install(storage.binaries().platformLibraries());
         Path postgres = node.settings().postgres();
         Clock clock = ClusterClock.CLOCK;
-        WalUploader uploader = new WalUploader(
-                objects, identity, formats::allowsDeletion, node.resources().meters(), LineageChunking.of(config));
-        PatchConsent consent = new PatchConsent(node.system());
+        WalUploader uploader =
+                new WalUploader(objects, identity, () -> true, node.resources().meters(), LineageChunking.of(config));
+        boolean patches = allowsPatches(config);
         RedoWorker worker = RedoWorker.open(
                         storage.binaries(),
                         storage.user(),
@@ -95,9 +98,9 @@ final class PageserverRole {
                         postgres.resolve("redo"),
                         settings,
                         clock,
-                        formats,
+                        () -> ManifestFormat.VERSION_2_IF_LARGE,
                         uploader)
-                .withPatches(() -> formats.allowsPatches() && consent.getAsBoolean())
+                .withPatches(() -> patches)
                 .keepingFiles(config.getBytes("spg99.pageserver.kept-files-size"));
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         SnapshotForSeal snapshots = new SnapshotForSeal(
@@ -118,26 +121,24 @@ final class PageserverRole {
                         new WriterRules(storage.binaries(), storage.images(), config),
                         config.getDuration("spg99.pageserver.prepare-limit")))
                 .reportingDamageTo(worker::discardKeptFiles);
-        Collector collector = new Collector(
-                objects, settings.retention(), clock, () -> clockCompared.getAsBoolean() && formats.allowsDeletion());
+        Collector collector = new Collector(objects, settings.retention(), clock, clockCompared);
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, () -> gaps.at(clock.instant()));
         Inspector inspector = new Inspector(
-                        storage.objects(),
-                        cache,
-                        uploader,
-                        new RepairServers(
-                                storage.binaries(),
-                                storage.user(),
-                                images,
-                                identity,
-                                library,
-                                postgres.resolve("repair"),
-                                settings,
-                                formats),
-                        postgres.resolve("repair-objects"),
-                        new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING))
-                .replacingSnapshotsIf(formats::allowsReplacement);
+                storage.objects(),
+                cache,
+                uploader,
+                new RepairServers(
+                        storage.binaries(),
+                        storage.user(),
+                        images,
+                        identity,
+                        library,
+                        postgres.resolve("repair"),
+                        settings,
+                        () -> ManifestFormat.VERSION_2_IF_LARGE),
+                postgres.resolve("repair-objects"),
+                new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING));
         PageserverInspections inspections = new PageserverInspections(
                 inspector, new SystemRecordCheck(storage.objects(), system, system.recovery()));
         node.spawn(
@@ -150,7 +151,6 @@ final class PageserverRole {
                         new Pins(storage.objects()),
                         new CommitReader(objects),
                         worker,
-                        formats,
                         inspections,
                         storage.builds())),
                 "history");
@@ -159,6 +159,15 @@ final class PageserverRole {
                         new BucketTimelines(objects, system, storage.images(), deletion),
                         node.resources().blocking(Role.PAGESERVER)),
                 "bucket-timelines");
+    }
+
+    private static boolean allowsPatches(Config config) {
+        int version = config.getInt(MAX_MANIFEST_VERSION);
+        if (version < 1 || version > 3) {
+            throw new ConfigException.BadValue(
+                    config.getValue(MAX_MANIFEST_VERSION).origin(), MAX_MANIFEST_VERSION, "use 2 or 3");
+        }
+        return version == 3;
     }
 
     /** A snapshot must not wait for so much WAL that the Safekeepers reach their limit and commits wait. */

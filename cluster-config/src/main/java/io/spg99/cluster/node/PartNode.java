@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -50,7 +51,10 @@ public final class PartNode {
     private final Consumer<String> progress;
 
     private @Nullable ActorSystem<?> system;
-    private volatile boolean failed;
+
+    /** Why the process must end instead of joining again. */
+    private volatile Optional<String> failure = Optional.empty();
+
     private @Nullable Cancellable stopHook;
     private boolean stopping;
 
@@ -84,14 +88,14 @@ public final class PartNode {
     /**
      * Runs until the JVM gets SIGINT or SIGTERM, which then waits for a clean shutdown.
      *
-     * @throws IOException if the part stopped unexpectedly, or cannot start again
+     * @throws IOException if the part stopped unexpectedly, may not join, or cannot start again
      */
     public void run() throws IOException {
         ActorSystem<?> running = current();
         while (running != null) {
             running.getWhenTerminated().toCompletableFuture().join();
-            if (failed) {
-                throw new IOException(part.name() + " stopped unexpectedly");
+            if (failure.isPresent()) {
+                throw new IOException(failure.get());
             }
             running = begin();
         }
@@ -112,6 +116,11 @@ public final class PartNode {
                 PartGuardian.create(part.name(), part.begin(), listener()),
                 Map.of(Membership.MORE_ROLES, part.moreRoles()));
         var _ = ClockWatch.start(begun, ClusterClock.OF_PROCESS);
+        var _ = Floor.follow(begun, false, progress).passed().whenComplete((_, refusal) -> {
+            if (refusal != null) {
+                failure = Optional.of(String.valueOf(refusal.getMessage()));
+            }
+        });
         if (stopHook != null) {
             stopHook.cancel();
         }
@@ -129,7 +138,7 @@ public final class PartNode {
 
             @Override
             public void failed() {
-                failed = true;
+                failure = Optional.of(part.name() + " stopped unexpectedly");
             }
         };
     }

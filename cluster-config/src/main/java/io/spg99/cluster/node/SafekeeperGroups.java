@@ -1,6 +1,5 @@
 package io.spg99.cluster.node;
 
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.StoreReport;
@@ -49,11 +48,6 @@ final class SafekeeperGroups implements GroupWatch {
     @Override
     public void expect(Set<SafekeeperGroup> groups) {
         expected = Set.copyOf(groups);
-    }
-
-    @Override
-    public List<String> olderMembers() {
-        return NodeList.membersWithout(system, Feature.SECOND_GROUP.format());
     }
 
     /** Returns the groups that should be running, in their order. */

@@ -3,19 +3,18 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.RecoveryWatch;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
+import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -39,8 +38,6 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
         String host = settings.member().host();
         Config config = Membership.config(settings.member());
         CommitFence fence = RecoveryWatch.newFence();
-        // The directory must be locked before the ActorSystem exists.
-        CompletableFuture<ActorSystem<?>> system = new CompletableFuture<>();
         SafekeeperSettings safekeeper = new SafekeeperSettings(
                 settings.id(),
                 settings.directory(),
@@ -52,15 +49,10 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 config.getBytes(SafekeeperSettings.MAX_WAL),
                 config.getBoolean(SafekeeperSettings.AT_ONCE),
                 settings.group(),
-                CutConsent.cuts(config, system::resultNow));
+                new LineageCuts(LineageChunking.of(config), urgent -> true));
 
-        Behavior<SafekeeperCommand> behavior = Safekeeper.create(
-                safekeeper,
-                () -> {},
-                () -> {},
-                () -> system.isDone() && NodeList.hasMemberWithout(system.resultNow(), Feature.NO_WAL_FOR_SERVERS));
+        Behavior<SafekeeperCommand> behavior = Safekeeper.create(safekeeper, () -> {}, () -> {}, () -> false);
         return Behaviors.<SafekeeperCommand>setup(context -> {
-            system.complete(context.getSystem());
             context.getSystem()
                     .systemActorOf(
                             RecoveryWatch.fencing(

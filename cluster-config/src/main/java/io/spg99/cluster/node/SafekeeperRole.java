@@ -1,12 +1,12 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.system.RecoveryWatch;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -41,7 +41,7 @@ final class SafekeeperRole {
     void start() throws IOException {
         NodeSettings settings = node.settings();
         TlsIdentity identity = node.pki().internal(TlsIdentity.SAFEKEEPER);
-        LineageCuts cuts = CutConsent.cuts(node.config(), node::system);
+        LineageCuts cuts = new LineageCuts(LineageChunking.of(node.config()), urgent -> true);
         for (String name : settings.safekeepers()) {
             SafekeeperId id = new SafekeeperId(name);
             Path directory = settings.data().resolve("safekeepers").resolve(name);
@@ -64,7 +64,7 @@ final class SafekeeperRole {
                             safekeeper,
                             () -> catchingUp.remove(id),
                             () -> failures.put(group().qualify(name), System.nanoTime()),
-                            () -> NodeList.hasMemberWithout(node.system(), Feature.NO_WAL_FOR_SERVERS)),
+                            () -> false),
                     "safekeeper-" + name);
         }
     }

@@ -23,7 +23,7 @@ record SeenMember(String name, boolean named, long uid, Facts facts, Stage stage
     private static final String NAME = "name=";
     private static final String GATEWAY_PORT = "gateway-port=";
 
-    /** A member with this role runs a {@link NodeRegistry}. The previous release does not. */
+    /** A member with this role runs a {@link NodeRegistry}. The part processes of {@code dev} do not. */
     private static final String DRAINABLE = "drainable";
 
     static List<String> rolesOfNode(String name) {

@@ -28,9 +28,6 @@ record TurnRules(String name, long toldAt, Set<String> group, Set<String> laggin
     /** A node that takes longer to come back was probably stopped for good, as when a cluster is scaled down. */
     static final Duration RETURN_LIMIT = Duration.ofSeconds(90);
 
-    /** A node of an earlier release does not say whether it is ready, so it counts as ready after this time. */
-    static final Duration OLDER_START = Duration.ofSeconds(20);
-
     /** Nodes exchange these names, so none may be renamed. */
     enum Stage {
         STARTING,
@@ -53,7 +50,7 @@ record TurnRules(String name, long toldAt, Set<String> group, Set<String> laggin
     /**
      * @param state     as in the list of nodes
      * @param age       how long it has been in that state
-     * @param knowsTurn whether it is a member whose release answers with a status
+     * @param knowsTurn whether it is a member that answers with a status, as all but the parts of {@code dev} do
      * @param status    empty if it was not asked, or has not answered
      */
     record Peer(String name, String state, Duration age, boolean drained, boolean knowsTurn, Optional<Status> status) {
@@ -81,9 +78,7 @@ record TurnRules(String name, long toldAt, Set<String> group, Set<String> laggin
             if (!isMember()) {
                 return !drained;
             }
-            return knowsTurn
-                    ? is(Stage.STARTING)
-                    : state.equals("joining") || state.equals("unreachable") || age.compareTo(OLDER_START) < 0;
+            return knowsTurn ? is(Stage.STARTING) : state.equals("joining") || state.equals("unreachable");
         }
     }
 

@@ -30,16 +30,7 @@ final class EightNodes {
     }
 
     static Member member(int node, MemberStatus status) {
-        return member(node, status, Set.of(FewestDownedProvider.ROLE));
-    }
-
-    /** Returns a member of release 0.4.0. */
-    static Member earlierMember(int node, MemberStatus status) {
-        return member(node, status, Set.of());
-    }
-
-    private static Member member(int node, MemberStatus status, Set<String> moreRoles) {
-        Set<String> roles = new TreeSet<>(moreRoles);
+        Set<String> roles = new TreeSet<>();
         roles.add(node <= 3 ? "control" : "safekeeper");
         roles.add("dc-default");
         return new Member(

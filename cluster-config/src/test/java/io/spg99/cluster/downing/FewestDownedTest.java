@@ -4,7 +4,6 @@ import static io.spg99.cluster.downing.EightNodes.ALL;
 import static io.spg99.cluster.downing.EightNodes.address;
 import static io.spg99.cluster.downing.EightNodes.cut;
 import static io.spg99.cluster.downing.EightNodes.down;
-import static io.spg99.cluster.downing.EightNodes.earlierMember;
 import static io.spg99.cluster.downing.EightNodes.member;
 import static io.spg99.cluster.downing.EightNodes.parted;
 import static io.spg99.cluster.downing.EightNodes.strategy;
@@ -248,40 +247,21 @@ class FewestDownedTest {
         assertEquals(Set.of(3), down(ahead));
     }
 
-    /** The other side continues, because 0.4.0 finds two control nodes there, or as many and more members. */
-    @Test
-    void givenARollingUpgrade_whenAMemberLeavesOnASideWithTheEarlierRelease_thenItCountsForThatSide() {
-        List<Integer> most = List.of(3, 4, 5, 6, 7, 8);
-        FewestDowned withMostMembers = strategy(3, parted(most, List.of(1, 2)), most);
-        withMostMembers.add(earlierMember(1, MemberStatus.up()));
-        withMostMembers.add(member(2, MemberStatus.leaving()));
-        assertEquals(Set.copyOf(most), down(withMostMembers));
-
-        List<Member> members = List.of(
-                member(1, MemberStatus.up()),
-                earlierMember(2, MemberStatus.up()),
-                earlierMember(4, MemberStatus.leaving()));
-        FewestDowned withFirstAddress = strategy(1, members, parted(List.of(1), List.of(2, 4)), List.of(1));
-        assertEquals(Set.of(1), down(withFirstAddress));
-    }
-
     @Test
     void givenARollingUpgrade_whenAControlNodeIsLostWhileAnotherExits_thenTheSideWithMostMembersStays() {
         List<Integer> live = List.of(3, 4, 5, 6, 7, 8);
         FewestDowned view = strategy(3, parted(live, List.of(1)), live);
-        view.add(earlierMember(1, MemberStatus.up()));
-        view.add(earlierMember(2, MemberStatus.exiting()));
+        view.add(member(1, MemberStatus.up()));
+        view.add(member(2, MemberStatus.exiting()));
 
         assertEquals(Set.of(1), down(view));
     }
 
     @Test
-    void givenARollingUpgrade_whenALeavingControlNodeOfTheEarlierReleaseIsLost_thenItAloneIsDowned() {
+    void givenARollingUpgrade_whenALeavingControlNodeIsLost_thenItAloneIsDowned() {
         List<Integer> live = List.of(1, 3);
-        List<Member> members = List.of(
-                member(1, MemberStatus.up()),
-                earlierMember(2, MemberStatus.leaving()),
-                earlierMember(3, MemberStatus.up()));
+        List<Member> members =
+                List.of(member(1, MemberStatus.up()), member(2, MemberStatus.leaving()), member(3, MemberStatus.up()));
 
         assertEquals(Set.of(2), down(strategy(1, members, parted(live, List.of(2)), live)));
     }

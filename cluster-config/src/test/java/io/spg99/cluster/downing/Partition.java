@@ -66,7 +66,7 @@ record Partition(List<Host> hosts, int watchers) {
         }
 
         Member as(MemberStatus status) {
-            Set<String> roles = Set.of(control ? "control" : "compute", "dc-default", FewestDownedProvider.ROLE);
+            Set<String> roles = Set.of(control ? "control" : "compute", "dc-default");
             return new Member(
                     address, 1, status, CollectionConverters.asScala(roles).toSet(), Version.Zero());
         }

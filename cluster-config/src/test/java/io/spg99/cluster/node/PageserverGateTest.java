@@ -106,7 +106,7 @@ class PageserverGateTest {
     void givenSharedLayers_whenAnOlderPageserverJoins_thenItGetsNoTimelineEvenAsTheLastOne() {
         openCatalog();
         ActorRef<PageserverCommand> current = start(Host.CURRENT);
-        ActorRef<PageserverCommand> older = start(without(Format.V3));
+        ActorRef<PageserverCommand> older = start(without(Format.V18));
 
         answerShared(true);
         assertEquals(Set.of(current), working());
@@ -120,7 +120,7 @@ class PageserverGateTest {
     @Test
     void givenNoSharedLayers_whenTheVersionsAreMixed_thenEachTimelineKeepsItsPageserver() {
         openCatalog();
-        ActorRef<PageserverCommand> older = start(without(Format.V3));
+        ActorRef<PageserverCommand> older = start(without(Format.V18));
 
         answerShared(false);
         assertEquals(Set.of(older), working());
@@ -135,11 +135,11 @@ class PageserverGateTest {
     @Test
     void givenAnOlderPageserverThatHadWork_whenItReturnsAfterABranch_thenItIsRefused() {
         openCatalog();
-        ActorRef<PageserverCommand> before = start(without(Format.V3));
+        ActorRef<PageserverCommand> before = start(without(Format.V18));
         answerShared(false);
         stop(before);
 
-        ActorRef<PageserverCommand> after = start(without(Format.V3));
+        ActorRef<PageserverCommand> after = start(without(Format.V18));
         assertEquals(Set.of(), working());
         answerShared(true);
 
@@ -150,7 +150,7 @@ class PageserverGateTest {
     @Test
     void givenACatalogThatIsClosedOrSlowOrFails_thenAnOlderPageserverWaitsForItsAnswer() {
         ActorRef<PageserverCommand> current = start(Host.CURRENT);
-        ActorRef<PageserverCommand> older = start(without(Format.V3));
+        ActorRef<PageserverCommand> older = start(without(Format.V18));
         assertEquals(Set.of(current), working());
 
         openCatalog();
@@ -193,14 +193,12 @@ class PageserverGateTest {
     @Test
     void givenAMember_thenItsMarkerAndItsStatusSayWhatIsKnownOfIt() {
         Set<String> older = Set.of("pageserver");
-        Set<String> previous = Set.of("pageserver", "reads-format-3");
-        Set<String> ofFormat6 = Set.of("pageserver", "reads-format-3", "reads-format-5", "knows-safekeeper-groups");
+        Set<String> previous = Set.of("pageserver", "reads-format-17");
         Set<String> current = Stream.of(Format.values()).map(Format::role).collect(toSet());
 
-        assertEquals(without(Format.V7), Host.of(ofFormat6, MemberStatus.up()));
-        assertEquals(without(Format.V5), Host.of(previous, MemberStatus.up()));
+        assertEquals(without(Format.V18), Host.of(previous, MemberStatus.up()));
         assertEquals(Host.UNSETTLED, Host.of(previous, MemberStatus.joining()));
-        assertEquals(without(Format.V3), Host.of(older, MemberStatus.up()));
+        assertEquals(without(Format.V17), Host.of(older, MemberStatus.up()));
         assertEquals(Host.CURRENT, Host.of(current, MemberStatus.up()));
         for (MemberStatus status : List.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.leaving())) {
             assertEquals(Host.UNSETTLED, Host.of(older, status));

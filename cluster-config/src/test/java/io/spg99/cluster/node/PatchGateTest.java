@@ -1,15 +1,12 @@
 package io.spg99.cluster.node;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
-import java.io.IOException;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.List;
+import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -17,7 +14,6 @@ import org.junit.jupiter.api.Test;
 class PatchGateTest {
 
     private final ActorTestKit kit = ActorTestKit.create();
-    private final PatchConsent gate = new PatchConsent(kit.system());
 
     @AfterEach
     void stop() {
@@ -25,24 +21,22 @@ class PatchGateTest {
     }
 
     @Test
-    void givenAControlNode_thenTheGateOpensOnlyWithItsConsent_andStaysOpen() {
-        assertFalse(gate.getAsBoolean(), "there is no control node");
-        AtomicInteger questions = new AtomicInteger();
-        AtomicReference<CompletionStage<Boolean>> answer =
-                new AtomicReference<>(CompletableFuture.completedStage(false));
-        kit.spawn(PatchGate.serve(PatchGate.KEY, () -> {
-            questions.incrementAndGet();
-            return Objects.requireNonNull(answer.get());
-        }));
-        Awaitility.await("a refusal").until(() -> gate.getAsBoolean() || questions.get() > 0);
-        assertFalse(gate.getAsBoolean());
+    void givenAStorageNodeOfThePreviousRelease_whenItAsksUnderAnyOfItsKeys_thenItMayGoOn() {
+        kit.spawn(PatchGate.create());
+        TestProbe<Receptionist.Listing> listings = kit.createTestProbe();
+        TestProbe<PatchGate.Answer> answers = kit.createTestProbe();
 
-        answer.set(CompletableFuture.failedStage(new IOException("an older node is a member")));
-        assertFalse(gate.getAsBoolean());
-
-        answer.set(CompletableFuture.completedStage(true));
-        Awaitility.await("the consent").until(gate::getAsBoolean);
-        answer.set(CompletableFuture.completedStage(false));
-        assertTrue(gate.getAsBoolean());
+        for (String name : List.of("spg99-patch-gate", "spg99-cut-gate", "spg99-urgent-cut-gate")) {
+            ServiceKey<PatchGate.Request> key = ServiceKey.create(PatchGate.Request.class, name);
+            Set<ActorRef<PatchGate.Request>> gates = Awaitility.await(name)
+                    .until(
+                            () -> {
+                                kit.system().receptionist().tell(Receptionist.find(key, listings.getRef()));
+                                return listings.receiveMessage().getServiceInstances(key);
+                            },
+                            found -> !found.isEmpty());
+            gates.forEach(gate -> gate.tell(new PatchGate.Request(answers.getRef())));
+            answers.expectMessage(new PatchGate.Answer(true));
+        }
     }
 }

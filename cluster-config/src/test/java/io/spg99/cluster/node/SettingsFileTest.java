@@ -75,22 +75,24 @@ class SettingsFileTest {
         assertEquals(
                 List.of(
                         "gateway",
+                        "reads-format-17",
+                        "reads-format-18",
                         "reads-format-3",
                         "reads-format-5",
-                        "knows-safekeeper-groups",
                         "reads-format-7",
                         "reads-format-8",
                         "reads-format-9",
+                        "reads-format-10",
                         "reads-format-11",
                         "reads-format-12",
                         "reads-format-13",
                         "reads-format-14",
                         "reads-format-15",
                         "reads-format-16",
-                        "reads-format-17",
-                        "reads-format-18",
-                        "reads-format-10",
-                        "ignores-leaving-members"),
+                        "knows-safekeeper-groups",
+                        "ignores-leaving-members",
+                        "names-waiting-clients",
+                        "sleeps-if-unused"),
                 all.getStringList("pekko.cluster.roles"));
     }
 

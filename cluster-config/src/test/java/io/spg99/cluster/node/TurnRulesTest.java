@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 class TurnRulesTest {
 
     private static final long TOLD_AT = 1000;
-    private static final Duration RECENT = TurnRules.OLDER_START.dividedBy(2);
+    private static final Duration RECENT = TurnRules.RETURN_LIMIT.dividedBy(2);
     private static final Duration LONG_AGO = TurnRules.RETURN_LIMIT;
 
     private static Peer member(String name, Stage stage, long toldAt, String... lagging) {
         return new Peer(name, "up", RECENT, false, true, Optional.of(new Status(stage, toldAt, Set.of(lagging))));
     }
 
-    /** A node that is no member, or has a release without the turn. */
+    /** A node that is no member, or is a part of {@code dev}. */
     private static Peer unasked(String state, Duration age) {
         return new Peer("db1", state, age, false, false, Optional.empty());
     }
@@ -62,10 +62,9 @@ class TurnRulesTest {
     }
 
     @Test
-    void givenANodeOfAnEarlierRelease_thenItCountsAsReadySoonAfterItIsUp() {
-        assertEquals("node db1 is not ready yet", obstacle(unasked("joining", TurnRules.OLDER_START)));
-        assertEquals("node db1 is not ready yet", obstacle(unasked("up", RECENT)));
-        assertEquals("none", obstacle(unasked("up", TurnRules.OLDER_START)));
+    void givenAMemberThatIsNotAsked_thenItCountsAsReadyWhenItIsUp() {
+        assertEquals("node db1 is not ready yet", obstacle(unasked("joining", RECENT)));
+        assertEquals("none", obstacle(unasked("up", RECENT)));
     }
 
     @Test

@@ -91,9 +91,6 @@ public interface RoleCatalog {
     /** Returns those of the IDs that the catalog has, also as dropped roles. */
     CompletionStage<Set<String>> known(Collection<String> roleIds);
 
-    /** Returns false while an older node is a member. Otherwise it keeps such nodes out from now on. */
-    CompletionStage<Boolean> beginSharing();
-
     CompletionStage<?> change(String databaseId, Changes changes);
 
     CompletionStage<?> applied(String databaseId, Applied applied);

@@ -175,7 +175,7 @@ final class RoleSync {
                         && !taken.contains(local.role(oid).name()))
                 .filter(oid -> names.contains(local.role(oid).name()) || (all && !local.isLeftOver(oid)))
                 .toList();
-        if (oids.isEmpty() || !await(catalog.beginSharing())) {
+        if (oids.isEmpty()) {
             return;
         }
         oids.forEach(oid -> local.name(oid, server.databaseId() + "/" + UUID.randomUUID()));

@@ -71,17 +71,6 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
                 .toList();
     }
 
-    /** Whether a release without shared roles would misread it. */
-    public boolean concernsRoles() {
-        return has(AS_ROLE) || kind == Kind.ROLE || kind == Kind.LIST_ROLES;
-    }
-
-    /** Whether it is about a {@code CREATE ROLE} of an existing role. Release 0.3.0 has another action for that. */
-    public boolean createsRole() {
-        return kind == Kind.ROLE
-                && option("action").filter(Set.of("replace", "reuse")::contains).isPresent();
-    }
-
     /** Returns the options without those that describe the caller. */
     public Set<String> statementOptions() {
         return options.keySet().stream()

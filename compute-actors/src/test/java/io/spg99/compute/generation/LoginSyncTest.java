@@ -246,11 +246,6 @@ class LoginSyncTest {
         }
 
         @Override
-        public CompletionStage<Boolean> beginSharing() {
-            return answer(true);
-        }
-
-        @Override
         public CompletionStage<?> change(String databaseId, Changes changes) {
             return answer(true);
         }

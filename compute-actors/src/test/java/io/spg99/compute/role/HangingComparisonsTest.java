@@ -85,11 +85,6 @@ class HangingComparisonsTest {
         }
 
         @Override
-        public CompletionStage<Boolean> beginSharing() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
         public CompletionStage<?> change(String databaseId, Changes changes) {
             throw new UnsupportedOperationException();
         }

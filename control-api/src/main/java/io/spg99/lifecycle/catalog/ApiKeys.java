@@ -88,11 +88,7 @@ public final class ApiKeys {
                 DELETE FROM catalog.api_key WHERE hash = ? AND EXISTS (SELECT FROM earlier)""", Secrets.hash(apiKey));
     }
 
-    /**
-     * A key with limits needs {@link Feature#LIMITED_KEYS}.
-     *
-     * @param tenant the one that it sees, with scope {@link Scope#TENANT}; empty with the others
-     */
+    /** @param tenant the one that it sees, with scope {@link Scope#TENANT}; empty with the others */
     public CompletionStage<NewApiKey> create(
             String name,
             Scope scope,

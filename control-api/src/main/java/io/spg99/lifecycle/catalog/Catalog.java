@@ -99,7 +99,7 @@ public final class Catalog implements AutoCloseable {
 
     /**
      * Raises the catalog's version, so that programs without this format refuse to start on it. It cannot be undone,
-     * and repeating it is harmless. {@link Feature#require} also checks the members.
+     * and repeating it is harmless. {@link UpgradeGate} also checks the members.
      */
     public CompletionStage<Done> require(Format format) {
         return sql.change(connection -> Migrations.record(connection, format));
@@ -108,37 +108,6 @@ public final class Catalog implements AutoCloseable {
     /** Whether programs without this format refuse to start. */
     public CompletionStage<Boolean> requires(Format format) {
         return sql.transaction(connection -> version(connection) >= format.catalogVersion());
-    }
-
-    /** Whether the upgrade to format 9 or 12 began less than that ago. A platform that was made with it has had none. */
-    public CompletionStage<Boolean> wasUpgradedWithin(Format format, Duration time) {
-        return sql.transaction(connection -> Migrations.wasUpgradedWithin(connection, format, time));
-    }
-
-    /** Requires format 3. Call it before a timeline is made that shares layers with another. */
-    public CompletionStage<Done> refuseOlderPrograms() {
-        return require(Format.V3);
-    }
-
-    /** Whether timelines may share layers, as recorded by a branch or by {@link #refuseOlderPrograms}. */
-    public CompletionStage<Boolean> refusesOlderPrograms() {
-        return requires(Format.V3);
-    }
-
-    public CompletionStage<Done> requireFormat5() {
-        return require(Format.V5);
-    }
-
-    public CompletionStage<Boolean> requiresFormat5() {
-        return requires(Format.V5);
-    }
-
-    public CompletionStage<Done> requireFormat7() {
-        return require(Format.V7);
-    }
-
-    public CompletionStage<Boolean> requiresFormat7() {
-        return requires(Format.V7);
     }
 
     private CompletionStage<Done> ensureAccount(Clock clock) {

@@ -93,8 +93,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /**
      * Enters a database that is about to be created. Fails with {@link CatalogConflict} if the name is taken or the
-     * tenant is gone or going. A branch gets its password, and {@link Catalog#refuseOlderPrograms} applies from then
-     * on.
+     * tenant is gone or going. A branch gets its password.
      *
      * @param importSource if present, the database has the mark of an unfinished import from its first moment
      */
@@ -156,9 +155,6 @@ public final class DatabaseRows implements DatabaseCatalog {
             }
             further.run(connection);
             jobs.begin(connection, spec);
-            if (spec.from().isPresent()) {
-                Migrations.record(connection, Feature.HISTORY.format());
-            }
             UsageRows.begin(connection, spec, clock.instant());
         });
     }
@@ -536,7 +532,6 @@ public final class DatabaseRows implements DatabaseCatalog {
     public CompletionStage<Done> remove(String databaseId) {
         CompletionStage<Done> purged = logins.change(sql.ofDatabase(databaseId), connection -> {
             Tenants.lockOwnerOf(connection, databaseId);
-            boolean wasKept = DeletedRows.wasKept(connection, databaseId);
             RepeatedDeletions.beforePurge(connection, databaseId);
             SharedRoleRows.beforePurge(connection, databaseId);
             record Removed(String tenantId, boolean wasListed) {}
@@ -551,9 +546,6 @@ public final class DatabaseRows implements DatabaseCatalog {
                     UsageRows.end(connection, databaseId, clock.instant());
                 }
                 OperationRows.cancelAll(connection, databaseId);
-            }
-            if (wasKept) {
-                DeletedRows.admitOlderProgramsIfNoneIsKept(connection);
             }
         });
         return purged.thenRun(() -> sql.forgetOwner(databaseId)).thenApply(done -> onUnlisted(databaseId));

@@ -1,19 +1,15 @@
 package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.TEXT;
-import static io.spg99.lifecycle.catalog.Queries.exists;
 import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 import static io.spg99.lifecycle.catalog.Queries.updateUnique;
-import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -47,40 +43,6 @@ public final class DeletedRows {
     DeletedRows(Sql sql, TenantLogins logins) {
         this.sql = sql;
         this.logins = logins;
-    }
-
-    /** @param olderMembers returns the members that cannot read a hidden database */
-    public DeletionPolicy policy(Duration period, Supplier<List<String>> olderMembers) {
-        // The second check finds a node that joined, and read the old version, between the first check and the change.
-        return new DeletionPolicy(
-                period,
-                id -> olderMembers.get().isEmpty()
-                        ? reserve(id).thenApply(done -> olderMembers.get().isEmpty())
-                        : completedStage(false));
-    }
-
-    /** The version's row is locked even if it exists, so that a purge at the same time does not take the version back. */
-    private CompletionStage<Done> reserve(String databaseId) {
-        return sql.ofDatabase(databaseId).change(connection -> {
-            update(connection, """
-                    INSERT INTO catalog.kept_database SELECT id FROM catalog.database WHERE id = ?
-                    ON CONFLICT DO NOTHING""", databaseId);
-            update(connection, """
-                    INSERT INTO catalog.migration (version) SELECT ? FROM catalog.kept_database WHERE database_id = ?
-                    ON CONFLICT (version) DO UPDATE SET version = excluded.version""", Migrations.KEEPS_DELETED, databaseId);
-        });
-    }
-
-    static boolean wasKept(Connection connection, String databaseId) throws SQLException {
-        return exists(connection, "SELECT FROM catalog.kept_database WHERE database_id = ?", databaseId);
-    }
-
-    static void admitOlderProgramsIfNoneIsKept(Connection connection) throws SQLException {
-        update(connection, "SELECT FROM catalog.migration WHERE version = ? FOR UPDATE", Migrations.KEEPS_DELETED);
-        update(
-                connection,
-                "DELETE FROM catalog.migration WHERE version = ? AND NOT EXISTS (SELECT FROM catalog.kept_database)",
-                Migrations.KEEPS_DELETED);
     }
 
     /** Locks a database's row, and returns the time of the deletion that its view has. */
@@ -169,8 +131,6 @@ public final class DeletedRows {
                     "UPDATE catalog.role_state SET dropped_by = NULL WHERE database_id = ?",
                     names.databaseId());
             UsageRows.resume(connection, names);
-            // The actor's journal keeps the events of the deletion, so older programs can never read it again.
-            Migrations.record(connection, Feature.UNDELETE.format());
         });
     }
 

@@ -68,18 +68,11 @@ public final class GroupRows {
         return sql.query(select, DatabaseRows::row, group.number(), afterId, limit);
     }
 
-    /**
-     * Records that the group is about to get a database. From then on, programs that know only the first group refuse
-     * to start, because they would look for that database's WAL in the first group.
-     */
+    /** Records that the group is about to get a database, so that health misses it from then on. */
     public CompletionStage<Done> use(SafekeeperGroup group) {
-        Format format = Feature.SECOND_GROUP.format();
-        // The group's row alone proves nothing, because a drain also creates it.
-        String recorded = "SELECT FROM catalog.safekeeper_group, catalog.migration WHERE number = ? AND version = ?";
         String insert = "INSERT INTO catalog.safekeeper_group VALUES (?, 'ACTIVE') ON CONFLICT DO NOTHING";
         return sql.change(connection -> {
-            if (!exists(connection, recorded, group.number(), format.catalogVersion())) {
-                Migrations.record(connection, format);
+            if (!exists(connection, "SELECT FROM catalog.safekeeper_group WHERE number = ?", group.number())) {
                 update(connection, insert, group.number());
             }
         });

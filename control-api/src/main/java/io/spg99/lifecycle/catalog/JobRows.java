@@ -30,13 +30,12 @@ public final class JobRows {
     private static final String MAY_HAVE_JOBS = "SELECT d.id FROM catalog.database d WHERE d.id = ? AND (" + OFF
             + " OR EXISTS (SELECT FROM catalog.job_time WHERE database_id = d.id))";
 
-    /** No database has jobs before the catalog has their format, and an older node would not understand the request. */
     private static final String MARK_DUE = """
             INSERT INTO catalog.job_time AS t (database_id, due_at, saved_at)
             SELECT id, at, at FROM catalog.database, (SELECT ?::timestamptz AS at) now
-            WHERE id = ? AND EXISTS (SELECT FROM catalog.migration WHERE version >= %d)
+            WHERE id = ?
             ON CONFLICT (database_id) DO UPDATE SET due_at = least(t.due_at, excluded.due_at), retry_at = NULL,
-                saved_at = greatest(t.saved_at, excluded.saved_at)""".formatted(Feature.JOBS.format().catalogVersion());
+                saved_at = greatest(t.saved_at, excluded.saved_at)""";
 
     record Due(String databaseId, Instant at) {}
 

@@ -1,9 +1,10 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.one;
+import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
-import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -11,14 +12,20 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 
-/** Brings the catalog's tables to what this program needs: numbered SQL files, each run once, in its own transaction. */
+/**
+ * Brings the catalog's tables to what this program needs. Each script runs once, in its own transaction, which also
+ * records its name in {@code catalog.script}.
+ *
+ * <p>Releases up to 0.6.0 record no names. They run the unnumbered scripts up to {@code grants.sql} at every start, so
+ * each of these skips what exists. A later script must leave them nothing to do: it may not drop what they create, or
+ * replace the function {@code catalog.group_of}.
+ */
 final class Migrations {
 
-    /** In this order; the number of a file is its version. Never change one that was released. */
-    private static final List<String> FILES = List.of(
+    /** Add a new script at the end, and never change the statements of a released one. */
+    static final List<String> SCRIPTS = List.of(
             "001-catalog.sql",
             "002-event.sql",
             "003-key.sql",
@@ -27,13 +34,45 @@ final class Migrations {
             "006-log.sql",
             "007-usage.sql",
             "008-node.sql",
-            "009-statement.sql");
+            "009-statement.sql",
+            "indexes.sql",
+            "groups.sql",
+            "subscriptions.sql",
+            "ended-sessions.sql",
+            "history.sql",
+            "revoked-keys.sql",
+            "branch-keys.sql",
+            "own-passwords.sql",
+            "allowed-addresses.sql",
+            "platform-keys.sql",
+            "table-restores.sql",
+            "integrity.sql",
+            "imports.sql",
+            "statement-steps.sql",
+            "audit.sql",
+            "sql-databases.sql",
+            "operations.sql",
+            "hidden-tenants.sql",
+            "hidden-databases.sql",
+            "deleted.sql",
+            "tallies.sql",
+            "tenant-tally.sql",
+            "shared-roles.sql",
+            "role-shares.sql",
+            "tenant-locales.sql",
+            "first-databases.sql",
+            "unshared-owners.sql",
+            "jobs.sql",
+            "limited-keys.sql",
+            "sql-logins.sql",
+            "grants.sql",
+            "clock.sql",
+            "revoked-certificates.sql",
+            "kept-logins.sql",
+            "login-roles.sql");
 
-    /**
-     * The version of a catalog that keeps a deleted database. Unlike those of a {@link Format}, it is taken back with the
-     * last purge, so that an ordinary deletion does not bar the way back to the previous release for ever.
-     */
-    static final int KEEPS_DELETED = 14;
+    /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
+    private static final int NUMBERED = 9;
 
     static final int NEWEST = Format.V18.catalogVersion();
 
@@ -42,13 +81,18 @@ final class Migrations {
 
     private Migrations() {}
 
-    /** @throws SQLException also if the tables are newer than this program */
+    /**
+     * Runs all missing scripts, and keeps the releases before 0.6.0 out from then on.
+     *
+     * @throws SQLException also if the tables are newer than this program
+     */
     static void run(Connection connection) throws SQLException {
-        run(connection, FILES.size());
+        run(connection, SCRIPTS.size());
+        record(connection, Format.V17);
     }
 
-    /** Not beyond {@code last}. */
-    static void run(Connection connection, int last) throws SQLException {
+    /** Runs those of the first {@code count} scripts that are missing. */
+    static void run(Connection connection, int count) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_advisory_lock(" + LOCK + ")");
             try {
@@ -60,48 +104,12 @@ final class Migrations {
                     throw new SQLException("catalog is newer than this program: found=" + version + " known=" + NEWEST
                             + "; run the newer program");
                 }
-                for (int next = version + 1; next <= last; next++) {
-                    apply(connection, next);
-                }
-                if (last == FILES.size()) {
-                    statement.execute(script("indexes.sql"));
-                    statement.execute(script("groups.sql"));
-                    statement.execute(script("subscriptions.sql"));
-                    statement.execute(script("ended-sessions.sql"));
-                    statement.execute(script("history.sql"));
-                    statement.execute(script("revoked-keys.sql"));
-                    statement.execute(script("branch-keys.sql"));
-                    statement.execute(script("own-passwords.sql"));
-                    statement.execute(script("allowed-addresses.sql"));
-                    statement.execute(script("platform-keys.sql"));
-                    statement.execute(script("clock.sql"));
-                    statement.execute(script("revoked-certificates.sql"));
-                    statement.execute(script("table-restores.sql"));
-                    statement.execute(script("integrity.sql"));
-                    statement.execute(script("imports.sql"));
-                    statement.execute(script("statement-steps.sql"));
-                    statement.execute(script("audit.sql"));
-                    statement.execute(script("sql-databases.sql"));
-                    statement.execute(script("operations.sql"));
-                    statement.execute(script("hidden-names.sql").formatted("tenant"));
-                    statement.execute(script("hidden-names.sql").formatted("database"));
-                    statement.execute(script("deleted.sql"));
-                    statement.execute(script("tallies.sql"));
-                    statement.execute(script("tenant-tally.sql"));
-                    statement.execute(script("shared-roles.sql"));
-                    statement.execute(script("role-shares.sql"));
-                    statement.execute(script("tenant-locales.sql"));
-                    statement.execute(script("first-databases.sql"));
-                    statement.execute(script("unshared-owners.sql"));
-                    statement.execute(script("kept-logins.sql"));
-                    statement.execute(script("jobs.sql"));
-                    statement.execute(script("limited-keys.sql"));
-                    statement.execute(script("sql-logins.sql"));
-                    statement.execute(script("grants.sql"));
-                    // Each of these waits after its own upgrade, and a later upgrade must not make it wait again.
-                    for (Format format : List.of(Format.V9, Format.V12)) {
-                        statement.execute(script("upgrades.sql")
-                                .formatted(format.catalogVersion(), version > 0, ClusterClock.now()));
+                statement.execute("CREATE TABLE IF NOT EXISTS catalog.script"
+                        + " (name text PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
+                List<String> recorded = query(connection, "SELECT name FROM catalog.script", TEXT);
+                for (int number = 1; number <= count; number++) {
+                    if (!recorded.contains(SCRIPTS.get(number - 1))) {
+                        apply(connection, number, version);
                     }
                 }
             } finally {
@@ -112,31 +120,29 @@ final class Migrations {
 
     /** Records the format's version in the caller's transaction. Repeating it is harmless. */
     static void record(Connection connection, Format format) throws SQLException {
-        update(
-                connection,
-                "INSERT INTO catalog.migration (version) VALUES (?) ON CONFLICT DO NOTHING",
-                format.catalogVersion());
+        record(connection, format.catalogVersion());
     }
 
-    /** Returns whether this catalog was made by a release without that format, and upgraded less than that ago. */
-    static boolean wasUpgradedWithin(Connection connection, Format format, Duration time) throws SQLException {
-        return one(
-                connection,
-                "SELECT EXISTS (SELECT FROM catalog.upgrade WHERE version = ? AND at > ?)",
-                row -> row.getBoolean(1),
-                format.catalogVersion(),
-                ClusterClock.now().minus(time));
+    private static void record(Connection connection, int version) throws SQLException {
+        update(connection, "INSERT INTO catalog.migration (version) VALUES (?) ON CONFLICT DO NOTHING", version);
     }
 
     static int version(Connection connection) throws SQLException {
         return one(connection, "SELECT coalesce(max(version), 0) FROM catalog.migration", row -> row.getInt(1));
     }
 
-    private static void apply(Connection connection, int version) throws SQLException {
+    /** Only records the name of a numbered script that the catalog's version includes. */
+    private static void apply(Connection connection, int number, int version) throws SQLException {
+        String name = SCRIPTS.get(number - 1);
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
-            statement.execute(script(FILES.get(version - 1)));
-            update(connection, "INSERT INTO catalog.migration (version) VALUES (?)", version);
+            if (number > Math.min(version, NUMBERED)) {
+                statement.execute(script(name));
+            }
+            if (number <= NUMBERED) {
+                record(connection, number);
+            }
+            update(connection, "INSERT INTO catalog.script (name) VALUES (?)", name);
             connection.commit();
         } catch (SQLException e) {
             connection.rollback();
@@ -146,7 +152,7 @@ final class Migrations {
         }
     }
 
-    private static String script(String file) {
+    static String script(String file) {
         try (InputStream in = Migrations.class.getResourceAsStream(file)) {
             if (in == null) {
                 throw new IllegalStateException("migration is missing from the program: file=" + file);

@@ -29,7 +29,7 @@ import java.util.UUID;
  * @param named the owner and the creator
  * @param creatorId empty for the tenant's user
  * @param fromBranch whether the holder of a branch's password may have made the template's roles
- * @param mayInherit false while an older node is a member
+ * @param mayInherit whether a session creates the database, which alone can inherit from a dropped one
  */
 public record NewRoles(
         List<SharedRole> named,
@@ -148,7 +148,6 @@ public record NewRoles(
             }
         });
         if (!newIds.isEmpty()) {
-            Migrations.record(connection, Feature.SHARED_ROLES.format());
             shareOwn(connection, database, own, newIds);
             newIds.forEach(
                     (oid, id) -> ids.put(Objects.requireNonNull(own.get(oid)).name(), id));

@@ -1,38 +1,33 @@
 package io.spg99.lifecycle.catalog;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
-/** Keeps a feature apart from the nodes whose release does not know it. */
-public final class UpgradeGate {
-
-    private UpgradeGate() {}
+/**
+ * Keeps a feature apart from the nodes whose release does not know it.
+ *
+ * @param membersWithout returns the members that lack a format
+ */
+public record UpgradeGate(Catalog catalog, Function<Format, List<String>> membersWithout) {
 
     /**
-     * Fails with a {@link CatalogConflict} while an older node is a member, and otherwise raises the catalog's version.
+     * Fails with a {@link CatalogConflict} while a node without the format is a member. Otherwise it raises the
+     * catalog's version, which keeps such nodes out from then on. Call it before anything of the feature is stored.
      *
-     * @param feature its name for users, such as "restore points"
-     * @param olderMembers returns the members that do not know the feature
-     * @param raiseVersion records the version that keeps such nodes from starting
+     * @param feature its name for users
      */
-    public static CompletionStage<Void> require(
-            String feature, Supplier<List<String>> olderMembers, Supplier<CompletionStage<?>> raiseVersion) {
-        Runnable check = () -> whyNot(feature, olderMembers.get()).ifPresent(reason -> {
-            throw new CatalogConflict(reason);
-        });
+    public CompletionStage<Void> require(String feature, Format format) {
+        Runnable check = () -> {
+            List<String> older = membersWithout.apply(format);
+            if (!older.isEmpty()) {
+                throw new CatalogConflict(feature + " cannot be used until the upgrade is complete: upgrade or stop the"
+                        + " nodes that run an older version (" + String.join(", ", older) + ")");
+            }
+        };
         // The second check finds a node that joined, and read the old version, between the first check and the change.
         return CompletableFuture.runAsync(check, Runnable::run)
-                .thenCompose(checked -> raiseVersion.get().thenRun(check));
-    }
-
-    /** Returns the reason for users, if there are older members. */
-    public static Optional<String> whyNot(String feature, List<String> older) {
-        return older.isEmpty()
-                ? Optional.empty()
-                : Optional.of(feature + " cannot be used until the upgrade is complete: upgrade or stop the"
-                        + " nodes that run an older version (" + String.join(", ", older) + ")");
+                .thenCompose(checked -> catalog.require(format).thenRun(check));
     }
 }

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.group;
 
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.SafekeeperGroup;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -40,9 +39,4 @@ public interface GroupWatch {
 
     /** Names the groups whose Safekeepers health must miss even if they do not report. */
     default void expect(Set<SafekeeperGroup> groups) {}
-
-    /** Returns the {@code host:port} of each member, reachable or not, whose program knows only the first group. */
-    default List<String> olderMembers() {
-        return List.of();
-    }
 }

@@ -3,9 +3,7 @@ package io.spg99.lifecycle.group;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.CatalogConflict;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.GroupRows;
-import io.spg99.lifecycle.catalog.UpgradeGate;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Comparator;
 import java.util.Map;
@@ -31,7 +29,7 @@ public final class Placement {
 
     /** Returns the healthy group with most room. If there is none, the creation waits for the first group. */
     public CompletionStage<SafekeeperGroup> forNewDatabase() {
-        if (watch.reporting().size() == 1 || !watch.olderMembers().isEmpty()) {
+        if (watch.reporting().size() == 1) {
             return completedStage(SafekeeperGroup.FIRST);
         }
         return rows.all().thenCompose(known -> use(best(known).orElse(SafekeeperGroup.FIRST)));
@@ -83,7 +81,6 @@ public final class Placement {
         if (group.isFirst()) {
             return completedStage(group);
         }
-        return UpgradeGate.require(Feature.SECOND_GROUP.name(), watch::olderMembers, () -> rows.use(group))
-                .thenApply(done -> group);
+        return rows.use(group).thenApply(done -> group);
     }
 }

@@ -3,14 +3,12 @@ package io.spg99.lifecycle.http;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.gateway.login.ApiMark;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.operation.Sources;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
@@ -46,10 +44,5 @@ public record ApiServices(
 
     Sources sources() {
         return new Sources(catalog, histories);
-    }
-
-    /** Runs {@link Feature#require} with this platform's catalog and members. */
-    CompletionStage<Void> require(Feature feature) {
-        return feature.require(catalog, nodes::membersWithout);
     }
 }

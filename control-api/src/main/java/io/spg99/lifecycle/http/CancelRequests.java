@@ -3,11 +3,9 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.UpgradeGate;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.State;
@@ -115,17 +113,7 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
         };
     }
 
-    /** An older node would drop the request, or go on with the work. */
-    private void requireNoOlderNode() {
-        Feature feature = Feature.CANCELLATION;
-        UpgradeGate.whyNot(feature.name(), services.nodes().membersWithout(feature.format()))
-                .ifPresent(reason -> {
-                    throw ApiError.conflict(reason);
-                });
-    }
-
     private CompletionStage<Void> askActor(LongOperation operation) {
-        requireNoOlderNode();
         return services.histories()
                 .cancel(operation.databaseId().orElseThrow(), operation.id())
                 .thenAccept(reply -> {
@@ -139,7 +127,6 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
     }
 
     private CompletionStage<Void> endRecord(LongOperation operation, String reason) {
-        requireNoOlderNode();
         return services.catalog()
                 .operations()
                 .cancel(operation.id(), reason)

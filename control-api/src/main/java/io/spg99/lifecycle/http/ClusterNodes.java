@@ -26,19 +26,9 @@ public interface ClusterNodes {
         return List.of();
     }
 
-    /** The {@code host:port} of each member, reachable or not, whose program does not know format 5. */
-    default List<String> olderMembers() {
-        return List.of();
-    }
-
-    /** The same for format 7. */
-    default List<String> membersWithoutFormat7() {
-        return olderMembers();
-    }
-
-    /** The same for any format. */
+    /** The {@code host:port} of each member, reachable or not, whose program does not know this format. */
     default List<String> membersWithout(Format format) {
-        return format.compareTo(Format.V5) <= 0 ? olderMembers() : membersWithoutFormat7();
+        return List.of();
     }
 
     /** Completes when the change is stored. A drain goes on after that, and {@link #all} shows its progress. */

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Grant;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
@@ -62,9 +61,7 @@ record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> 
     }
 
     private CompletionStage<Grant.Terms> terms(JsonBody body) {
-        return new GrantFields(keys, providers)
-                .read(body)
-                .thenCompose(terms -> services.require(Feature.GRANTS).thenApply(open -> terms));
+        return new GrantFields(keys, providers).read(body);
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {

@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -118,10 +117,7 @@ final class HistoryRoutes {
     }
 
     /** The database's actor is asked, because only the compute nodes read the setting. */
-    private Optional<Duration> keptFor(DatabaseReply reply) {
-        if (!services.nodes().membersWithout(Feature.UNDELETE.format()).isEmpty()) {
-            return Optional.of(Duration.ZERO);
-        }
+    private static Optional<Duration> keptFor(DatabaseReply reply) {
         return reply instanceof DatabaseReply.Described described ? described.keptFor() : Optional.empty();
     }
 

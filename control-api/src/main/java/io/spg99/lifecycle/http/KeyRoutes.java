@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewApiKey;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
@@ -93,10 +92,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                     "a key for one tenant cannot have can_create_tenant: leave it out, or name no tenant and choose the scope account");
         }
         return tenant(scope, body)
-                .thenCompose(tenant -> requireFormat(limits)
-                        .thenCompose(open -> services.catalog()
-                                .apiKeys()
-                                .create(name, scope, tenant, permissions, expiresAt, limits)))
+                .thenCompose(tenant ->
+                        services.catalog().apiKeys().create(name, scope, tenant, permissions, expiresAt, limits))
                 .thenApply(KeyRoutes::created);
     }
 
@@ -124,10 +121,6 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return sql;
     }
 
-    private CompletionStage<Void> requireFormat(Optional<ApiKey.Limits> limits) {
-        return limits.isPresent() ? services.require(Feature.LIMITED_KEYS) : completedStage(null);
-    }
-
     static Scope defaultScope(JsonBody body) {
         if (body.has("database")) {
             return Scope.BRANCHES;
@@ -147,11 +140,8 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return tenant(Scope.BRANCHES, body)
                 .thenApply(Optional::orElseThrow)
                 .thenCompose(tenant -> parent(tenant, database)
-                        .thenCompose(parent -> services.require(Feature.BRANCH_KEYS)
-                                .thenCompose(open -> requireFormat(limits))
-                                .thenCompose(open -> services.catalog()
-                                        .apiKeys()
-                                        .createBranchKey(name, tenant, parent, expiresAt, limits))));
+                        .thenCompose(parent ->
+                                services.catalog().apiKeys().createBranchKey(name, tenant, parent, expiresAt, limits)));
     }
 
     CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {

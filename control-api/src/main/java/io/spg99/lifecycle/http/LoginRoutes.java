@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.SqlAccess;
 import io.spg99.lifecycle.catalog.SqlLogins;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -53,8 +52,7 @@ record LoginRoutes(ApiServices services, CredentialRoutes credentials, LoginRole
         Duration lifetime = lifetime(request.body());
         SqlAccess access = access(request);
         return DatabaseRoutes.find(services.catalog(), request)
-                .thenCompose(found -> services.require(Feature.SQL_LOGINS)
-                        .thenCompose(allowed -> roleId(request, found, access))
+                .thenCompose(found -> roleId(request, found, access)
                         .thenCompose(roleId ->
                                 logins().create(request.key(), found.row().spec(), access, roleId, lifetime))
                         .thenApply(issued -> created(found.row().spec(), issued)));

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.SqlNeed;
@@ -37,7 +36,7 @@ record RequiredScriptRoutes(ApiServices services) {
                 throw ApiError.badField(
                         SQL, "field \"sql\" is missing: send the script, or use DELETE to require none");
             }
-            return services.require(Feature.REQUIRED_SCRIPTS).thenCompose(open -> store(id, script));
+            return store(id, script);
         });
     }
 

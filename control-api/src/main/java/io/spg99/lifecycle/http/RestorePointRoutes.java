@@ -2,10 +2,7 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Feature;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -60,8 +57,8 @@ record RestorePointRoutes(ApiServices services) {
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         return request.query(NOT_KEPT_BY)
-                .map(text -> askExisting(request, new PointRequest.NotKeptBy(schedule(text)), Format.V17))
-                .orElseGet(() -> askExisting(request, new PointRequest.Show(Optional.empty()), Format.V5))
+                .map(text -> askExisting(request, new PointRequest.NotKeptBy(schedule(text))))
+                .orElseGet(() -> askExisting(request, new PointRequest.Show(Optional.empty())))
                 .thenApply(points -> Responses.ok(new Page<>(points, points.size())));
     }
 
@@ -87,15 +84,12 @@ record RestorePointRoutes(ApiServices services) {
     }
 
     private CompletionStage<HttpResponse> create(DatabaseRow row, PointRequest.Create create) {
-        return services.require(Feature.RESTORE_POINTS)
-                .thenCompose(open -> makeRoom(row, create))
-                .thenCompose(removed -> ask(row, create))
-                .thenApply(points -> {
-                    boolean ready = points.getFirst().state().equals(RestorePointView.READY);
-                    return OperationLog.withBegun(
-                            Responses.json(ready ? StatusCodes.CREATED : StatusCodes.ACCEPTED, points.getFirst()),
-                            points.getFirst().operationId());
-                });
+        return makeRoom(row, create).thenCompose(removed -> ask(row, create)).thenApply(points -> {
+            boolean ready = points.getFirst().state().equals(RestorePointView.READY);
+            return OperationLog.withBegun(
+                    Responses.json(ready ? StatusCodes.CREATED : StatusCodes.ACCEPTED, points.getFirst()),
+                    points.getFirst().operationId());
+        });
     }
 
     /** The outdated point of an earlier migration would leave the next one without a point that new branches wait for. */
@@ -127,7 +121,7 @@ record RestorePointRoutes(ApiServices services) {
 
     private CompletionStage<HttpResponse> askOne(
             ApiRequest request, String name, Function<String, PointRequest> about) {
-        return askExisting(request, about.apply(name), Format.V5).thenApply(points -> {
+        return askExisting(request, about.apply(name)).thenApply(points -> {
             if (points.isEmpty()) {
                 throw ApiError.notFound("the database has no restore point \"" + name
                                 + "\": GET …/restore-points lists its points")
@@ -137,13 +131,8 @@ record RestorePointRoutes(ApiServices services) {
         });
     }
 
-    /** Before their format is in use there are no such points, and the actor may run on an older node that would not answer. */
-    private CompletionStage<List<RestorePointView>> askExisting(
-            ApiRequest request, PointRequest question, Format format) {
-        Catalog catalog = services.catalog();
-        return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> catalog.requires(format)
-                        .thenCompose(used -> used ? ask(row, question) : completedStage(List.of())));
+    private CompletionStage<List<RestorePointView>> askExisting(ApiRequest request, PointRequest question) {
+        return DatabaseRoutes.findRow(services.catalog(), request).thenCompose(row -> ask(row, question));
     }
 
     private CompletionStage<List<RestorePointView>> ask(DatabaseRow row, PointRequest request) {

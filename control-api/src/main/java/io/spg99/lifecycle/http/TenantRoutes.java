@@ -6,7 +6,6 @@ import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.ConnectionLines;
@@ -70,7 +69,7 @@ final class TenantRoutes {
     private CompletionStage<HttpResponse> create(ApiRequest request) {
         String name = request.body().name("name");
         Optional<String> locale = namedLocale(request).filter(value -> !DatabaseSetting.isReset(value));
-        return requireFormat(locale).thenCompose(open -> create(request.key(), name, locale));
+        return create(request.key(), name, locale);
     }
 
     /** Returns empty if the request names none. */
@@ -79,19 +78,13 @@ final class TenantRoutes {
                 .get(DatabaseSetting.LOCALE));
     }
 
-    private CompletionStage<Void> requireFormat(Optional<String> locale) {
-        return locale.isPresent() ? services.require(Feature.TENANT_LOCALE) : completedStage(null);
-    }
-
     private CompletionStage<HttpResponse> change(ApiRequest request) {
         Optional<String> named = namedLocale(request);
         Optional<String> locale = named.filter(value -> !DatabaseSetting.isReset(value));
         return find(catalog, request)
                 .thenCompose(tenant -> named.isEmpty()
                         ? describe(tenant)
-                        : requireFormat(locale)
-                                .thenCompose(open -> catalog.tenants().setLocale(tenant.id(), locale))
-                                .thenCompose(done -> describe(tenant)));
+                        : catalog.tenants().setLocale(tenant.id(), locale).thenCompose(done -> describe(tenant)));
     }
 
     private CompletionStage<HttpResponse> describe(Tenant tenant) {

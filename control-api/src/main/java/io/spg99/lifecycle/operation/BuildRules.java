@@ -3,7 +3,6 @@ package io.spg99.lifecycle.operation;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.compute.image.ImageKeys;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
@@ -50,25 +49,15 @@ record BuildRules(OperationServices services) {
         return version == has && keepsBuild ? completedStage(Optional.empty()) : require(has, version, choice.build());
     }
 
-    /** The format is recorded last, so that a refusal does not bar the way back to the previous release. */
     private CompletionStage<Optional<String>> require(
             PostgresMajor from, PostgresMajor version, Optional<String> name) {
-        Feature feature = Feature.of(version).orElse(Feature.CHOSEN_BUILD);
-        services.whyNot(feature).ifPresent(reason -> {
-            throw Refused.conflict(reason);
+        return services.versions().installed().get().thenApply(installed -> {
+            String build = installed.choose(version, name).orElseThrow(() -> installed.refusal(version, name));
+            List<String> missing = from == version ? List.of() : installed.missingPrograms(from, Optional.of(build));
+            Checks.require(
+                    Action.UPGRADE,
+                    missing.stream().map(Fact.CannotUpgrade::new).toList());
+            return Optional.of(build);
         });
-        return services.versions()
-                .installed()
-                .get()
-                .thenApply(installed -> {
-                    String build = installed.choose(version, name).orElseThrow(() -> installed.refusal(version, name));
-                    List<String> missing =
-                            from == version ? List.of() : installed.missingPrograms(from, Optional.of(build));
-                    Checks.require(
-                            Action.UPGRADE,
-                            missing.stream().map(Fact.CannotUpgrade::new).toList());
-                    return build;
-                })
-                .thenCompose(build -> services.require(feature).thenApply(recorded -> Optional.of(build)));
     }
 }

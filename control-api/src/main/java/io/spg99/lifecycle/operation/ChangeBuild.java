@@ -49,7 +49,6 @@ record ChangeBuild(OperationServices services) {
     /** Locating the present first shows that the history works, before the writer is stopped. */
     CompletionStage<DatabaseReply> move(Caller caller, Found found, DatabaseView view, Change.Build build) {
         check(caller, build);
-        services.requireHonoured(build.maxPause());
         PostgresMajor.ofBuild(build.name()).ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
         return services.sources()
                 .locate(Action.BUILD_CHANGE, found.row(), Moment.NOW, NAME)
@@ -60,8 +59,7 @@ record ChangeBuild(OperationServices services) {
                                     .map(Fact.PreparedTransaction::new)
                                     .toList());
                     return SlotLoss.requireAccepted(services, found, build.dropsSlots())
-                            .thenCompose(accepted -> services.catalog().refuseOlderPrograms())
-                            .thenCompose(done -> services.histories()
+                            .thenCompose(accepted -> services.histories()
                                     .restore(
                                             found.id(),
                                             new Copy(source, true, Optional.of(build.name()))

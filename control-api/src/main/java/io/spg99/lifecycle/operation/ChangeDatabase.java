@@ -3,7 +3,6 @@ package io.spg99.lifecycle.operation;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
@@ -89,9 +88,6 @@ final class ChangeDatabase {
 
     /** The generation comes from the actor, because the catalog's copy may lag. One that is still starting is new enough. */
     private CompletionStage<Applied> restart(String id) {
-        services.whyNot(Feature.RESTART).ifPresent(reason -> {
-            throw Refused.conflict(reason);
-        });
         return databases
                 .describe(id)
                 .thenCompose(services::applied)
@@ -271,9 +267,8 @@ final class ChangeDatabase {
                         "ALTER DATABASE \"%s\" CONNECTION LIMIT %d"
                                 .formatted(found.row().spec().name(), limit)))
                 .orElseGet(() -> completedStage(true))
-                .thenCompose(done -> services.require(Feature.DATABASES_BY_SQL))
                 .thenCompose(
-                        open -> catalog.siblings().change(found.id(), flags.isTemplate(), flags.allowsConnections()))
+                        done -> catalog.siblings().change(found.id(), flags.isTemplate(), flags.allowsConnections()))
                 .thenCompose(done -> flags.allowsConnections().isPresent()
                         ? services.seenByAllGateways().thenApply(seen -> done)
                         : completedStage(done));

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Attributes;
@@ -80,8 +79,7 @@ final class CreateBySql {
                                 .requireMayCopy(session, template)
                                 .thenCompose(allowed -> services.sharing().limitsOf(session))
                                 .thenApply(limits -> ofSession(session, request, options, template, limits)));
-            case Caller.FirstLogin login ->
-                services.require(Feature.DATABASES_BY_SQL).thenApply(open -> ofLogin(login.widest(), request));
+            case Caller.FirstLogin login -> completedStage(ofLogin(login.widest(), request));
             case Caller.Key holder ->
                 throw new IllegalArgumentException("an API key asks for a branch, and not for a template");
         };
@@ -229,7 +227,6 @@ final class CreateBySql {
         });
     }
 
-    /** An older node ignores the setting, so it needs no format until a role is shared. */
     private static DatabaseSpec sharingRoles(DatabaseSpec spec) {
         return spec.with(StoredSettings.with(spec.tunables(), DatabaseSetting.SHARED_ROLES, "true"));
     }
@@ -238,7 +235,7 @@ final class CreateBySql {
             OperationServices services, DatabaseSpec spec, Optional<DatabaseRow> template) {
         return template.map(row -> MigrationPoint.awaitEnd(services, row)
                         .thenApply(Copy::ofTemplate)
-                        .thenCompose(copy -> services.requireSupport(copy).thenApply(supported -> spec.withFrom(copy))))
+                        .thenApply(spec::withFrom))
                 .orElseGet(() -> completedStage(spec));
     }
 

@@ -67,9 +67,7 @@ final class CreateDatabase {
                     case NewDatabase.Branch branch -> branch(caller, tenant, request, branch.from());
                     case NewDatabase.Adopted adopted ->
                         plan(caller, tenant, request, Optional.empty())
-                                .thenCompose(planned -> services.requireSupport(adopted.timeline())
-                                        .thenCompose(
-                                                supported -> addBranch(caller, planned, adopted.timeline(), false)));
+                                .thenCompose(planned -> addBranch(caller, planned, adopted.timeline(), false));
                     case NewDatabase.Template template ->
                         new CreateBySql(services, this, caller, tenant).create(request, template);
                 });
@@ -181,8 +179,8 @@ final class CreateDatabase {
                         : MigrationPoint.awaitEnd(services, parent))
                 .thenCompose(source -> {
                     Copy copy = from.copyOf(source);
-                    return services.requireSupport(copy)
-                            .thenCompose(supported -> services.builds().forBranch(source, request.postgres()))
+                    return services.builds()
+                            .forBranch(source, request.postgres())
                             .thenCompose(build -> addBranch(caller, planned.on(build), copy, request.start()))
                             .thenApply(made -> new Created(
                                     made.spec(), made.applied().from(Sources.shown(source, from.moment())), true))

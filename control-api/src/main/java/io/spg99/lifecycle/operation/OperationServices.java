@@ -3,9 +3,7 @@ package io.spg99.lifecycle.operation;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.netty.util.NetUtil;
-import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.Tenant;
@@ -14,13 +12,11 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.group.Placement;
-import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.role.RoleServers;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
-import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.thread.Delay;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -112,31 +108,8 @@ public record OperationServices(
         return new Sources(catalog, histories);
     }
 
-    CompletionStage<Void> require(Feature feature) {
-        return feature.require(catalog, membersWithout);
-    }
-
-    /** Returns why {@link #require} would fail, and records nothing. */
-    Optional<String> whyNot(Feature feature) {
-        return UpgradeGate.whyNot(feature.name(), membersWithout.apply(feature.format()));
-    }
-
-    /** Refuses a limit that an older node would ignore. */
-    void requireHonoured(Optional<Duration> maxPause) {
-        maxPause.flatMap(limit -> whyNot(Feature.MAX_PAUSE)).ifPresent(reason -> {
-            throw Refused.conflict(reason);
-        });
-    }
-
-    CompletionStage<Void> requireSupport(PostgresMajor version) {
-        return Feature.of(version).map(this::require).orElseGet(() -> completedStage(null));
-    }
-
-    /** Fails while the cluster has a node that would refuse the source's WAL, or ignore the preparation. */
-    CompletionStage<Void> requireSupport(Copy copy) {
-        return requireSupport(ImageKeys.majorOf(copy.source().base().image()))
-                .thenCompose(supported ->
-                        copy.preparation().isPresent() ? require(Feature.PREPARED_BRANCHES) : completedStage(null));
+    UpgradeGate gate() {
+        return new UpgradeGate(catalog, membersWithout);
     }
 
     CompletionStage<Applied> applied(DatabaseReply reply) {

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DatabaseRows;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -87,8 +86,7 @@ record RenameDatabase(OperationServices services, String to) {
 
     private CompletionStage<Done> renameFrom(String id, String from) {
         DatabaseRows rows = services.catalog().databases();
-        return services.require(Feature.RENAME)
-                .thenCompose(open -> rows.rename(id, from, to))
+        return rows.rename(id, from, to)
                 .thenCompose(
                         decided -> tellActor(id, from).thenCombine(rows.knownToAllGateways(), (told, known) -> known));
     }

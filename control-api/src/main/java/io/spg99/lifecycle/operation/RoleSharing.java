@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRole;
 import io.spg99.compute.role.SharedRoles;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
@@ -63,8 +62,7 @@ public final class RoleSharing {
                 .thenCompose(shared -> shared.size() == names.size()
                         ? completedStage(shared)
                         : requireMayShare(databaseId)
-                                .thenCompose(may -> services.require(Feature.SHARED_ROLES))
-                                .thenCompose(open -> sync(databaseId, new SharedRoles.Request(names, List.of())))
+                                .thenCompose(may -> sync(databaseId, new SharedRoles.Request(names, List.of())))
                                 .thenCompose(synced -> rows.named(databaseId, names)));
     }
 
@@ -171,11 +169,9 @@ public final class RoleSharing {
         Optional<String> templateId = template.map(entry -> entry.spec().databaseId());
         List<String> names =
                 Stream.concat(owner.stream(), creator.stream()).distinct().toList();
-        boolean mayShare =
-                services.membersWithout().apply(Feature.SHARED_ROLES.format()).isEmpty();
         return publish(session.database().spec().databaseId(), names)
-                .thenCompose(named -> template.filter(entry -> mayShare)
-                        .map(entry -> shareRolesOf(entry, names).thenApply(done -> named))
+                .thenCompose(named -> template.map(
+                                entry -> shareRolesOf(entry, names).thenApply(done -> named))
                         .orElseGet(() -> completedStage(named)))
                 .thenCombine(
                         templateId.map(rows::isFromBranch).orElseGet(() -> completedStage(false)),
@@ -189,7 +185,7 @@ public final class RoleSharing {
                                         .id()),
                                 templateId,
                                 fromBranch,
-                                mayShare));
+                                true));
     }
 
     /**

@@ -3,7 +3,6 @@ package io.spg99.lifecycle.operation;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Secrets;
@@ -109,12 +108,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
         List<String> addresses =
                 ValueType.Addresses.ranges(all.computeIfAbsent(DatabaseSetting.ALLOWED_ADDRESSES, unnamed));
         Initial initial = new Initial(sized.size().orElseThrow(), sized.tunables(), addresses);
-        // An older node could not read the events of a schedule, so the operator's default needs the format too.
-        DatabaseSetting schedule = DatabaseSetting.POINT_SCHEDULE;
-        return requireFormats(named, unnamed)
-                .thenCompose(done -> requireFormats(
-                        Map.of(schedule, schedule.valueIn(sized.tunables().more())), DatabaseSetting::defaultValue))
-                .thenApply(done -> initial);
+        return requireFormats(named, unnamed).thenApply(done -> initial);
     }
 
     CompletionStage<Sizing.Result> forChange(
@@ -236,7 +230,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
                     && !setting.defaultValue().equals(value)
                     && !unnamed.apply(setting).equals(value)) {
                 checked = checked.thenCompose(
-                        done -> services.require(new Feature(setting.field(), Format.numbered(format.get()))));
+                        done -> services.gate().require(setting.field(), Format.numbered(format.get())));
             }
         }
         return checked;

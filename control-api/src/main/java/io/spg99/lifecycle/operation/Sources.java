@@ -2,7 +2,6 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -116,10 +115,9 @@ public record Sources(Catalog catalog, Histories histories) {
     private CompletionStage<Source> refuse(
             DatabaseRow database, Moment moment, Function<PointAdvice, Refused> refusal) {
         boolean hasPlace = moment.lsn().isPresent() || PointAdvice.dayOf(moment).isPresent();
-        // Before this format is in use, the actor may run on an older node that would not answer.
-        CompletionStage<Boolean> ask = hasPlace ? catalog.requires(Format.V5) : CompletableFuture.completedStage(false);
-        return ask.thenCompose(used -> used ? pointsOf(database) : CompletableFuture.completedStage(NO_POINTS))
-                .exceptionally(_ -> NO_POINTS)
+        CompletionStage<PointAdvice> known =
+                hasPlace ? pointsOf(database) : CompletableFuture.completedStage(NO_POINTS);
+        return known.exceptionally(_ -> NO_POINTS)
                 .thenCompose(points -> CompletableFuture.failedStage(refusal.apply(points)));
     }
 

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -89,7 +88,6 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
     private List<Fact> ofNodes(InstalledBuilds installed, Optional<String> named) {
         Optional<String> build = installed.choose(to, named);
         List<String> reasons = new ArrayList<>();
-        Feature.of(to).flatMap(services::whyNot).ifPresent(reasons::add);
         if (build.isEmpty()) {
             reasons.add(String.valueOf(installed.refusal(to, named).getMessage()));
         }

@@ -49,7 +49,6 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
 
     private CompletionStage<UpgradeCheck> prepare(boolean admitsBuildChange) {
         Rights.require(caller, Use.UPGRADE);
-        services.requireHonoured(request.maxPause());
         return services.targets()
                 .find(caller, request.target(), Use.UPGRADE)
                 .thenCompose(found -> services.databases()
@@ -88,8 +87,7 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
         return services.sources()
                 .locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
                 .thenCompose(source -> SlotLoss.requireAccepted(services, check.found(), request.dropsSlots())
-                        .thenCompose(accepted -> services.requireSupport(check.to()))
-                        .thenCompose(supported -> services.histories()
+                        .thenCompose(accepted -> services.histories()
                                 .restore(
                                         check.found().id(),
                                         new Copy(source, true, report.postgresBuild())

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.preflight.Action;
@@ -23,12 +22,6 @@ record UpgradeTrial(OperationServices services, UpgradeCheck check, long begunNa
         if (!report.obstacles().isEmpty()
                 || report.postgresBuild().equals(check.view().history().postgresBuild())) {
             return completedStage(report);
-        }
-        Optional<String> impossible = services.whyNot(Feature.TRIAL_CHECKS);
-        if (impossible.isPresent()) {
-            // Nothing but the trial checks a change of build.
-            return completedStage(
-                    report.fromVersion() == report.postgresVersion() ? report.failed(impossible.get()) : report);
         }
         String id = continued.orElseGet(services.secrets()::id);
         CompletionStage<HistoryReply> first = continued.isPresent() ? ask(id) : begin(id, report.postgresBuild());

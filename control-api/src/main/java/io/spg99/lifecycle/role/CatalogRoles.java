@@ -4,26 +4,16 @@ import io.spg99.compute.role.RoleCatalog;
 import io.spg99.compute.role.RoleCatalog.Changes;
 import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Feature;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.http.KeyRotation.Status;
 import io.spg99.lifecycle.operation.Applied;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
-/**
- * What a compute node's agents need of the catalog and of the other nodes.
- *
- * @param membersWithout returns the nodes that lack a format
- */
-public record CatalogRoles(Catalog catalog, RoleServers servers, Function<Format, List<String>> membersWithout)
-        implements RoleCatalog {
+/** What a compute node's agents need of the catalog and of the other nodes. */
+public record CatalogRoles(Catalog catalog, RoleServers servers) implements RoleCatalog {
 
     @Override
     public CompletionStage<Map<String, Status>> status(Collection<String> databaseIds) {
@@ -38,13 +28,6 @@ public record CatalogRoles(Catalog catalog, RoleServers servers, Function<Format
     @Override
     public CompletionStage<Set<String>> known(Collection<String> roleIds) {
         return catalog.roles().known(roleIds);
-    }
-
-    @Override
-    public CompletionStage<Boolean> beginSharing() {
-        return membersWithout.apply(Feature.SHARED_ROLES.format()).isEmpty()
-                ? Feature.SHARED_ROLES.require(catalog, membersWithout).thenApply(done -> true)
-                : CompletableFuture.completedStage(false);
     }
 
     @Override

@@ -62,27 +62,14 @@ public final class SiblingClient implements SiblingService {
     }
 
     private final ActorSystem<?> system;
-    private final BooleanSupplier controlNodesAreOlder;
 
-    /** @param controlNodesAreOlder tells whether all control nodes run a release that has no {@link SiblingServer} */
-    public SiblingClient(ActorSystem<?> system, BooleanSupplier controlNodesAreOlder) {
+    public SiblingClient(ActorSystem<?> system) {
         this.system = system;
-        this.controlNodesAreOlder = controlNodesAreOlder;
     }
 
     @Override
     public CompletionStage<SiblingAnswer> ask(SiblingRequest request, BooleanSupplier wanted) {
-        if (controlNodesAreOlder.getAsBoolean()) {
-            return CompletableFuture.completedStage(duringUpgrade(request));
-        }
         return request.kind() == Kind.LIST ? list(request, wanted, new ArrayList<>()) : send(request, wanted);
-    }
-
-    private static SiblingAnswer duringUpgrade(SiblingRequest request) {
-        String hint = "The platform's upgrade is not complete.";
-        return request.kind() == Kind.LIST
-                ? SiblingAnswer.notice("the tenant's other databases are not listed", hint)
-                : SiblingAnswer.error(Refusal.WRONG_STATE, "SQL cannot create or change other databases yet", hint);
     }
 
     private CompletionStage<SiblingAnswer> list(SiblingRequest request, BooleanSupplier wanted, List<Sibling> found) {

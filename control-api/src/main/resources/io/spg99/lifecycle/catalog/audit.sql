@@ -1,9 +1,5 @@
--- Run at every start. The table is no part of the catalog's version, so that a program that does not know it still
--- opens the catalog.
-
 DO $do$
 BEGIN
-    -- CREATE INDEX IF NOT EXISTS would lock the table against other nodes at every start.
     IF to_regclass('catalog.audit') IS NOT NULL THEN
         RETURN;
     END IF;

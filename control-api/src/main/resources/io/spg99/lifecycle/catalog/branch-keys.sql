@@ -1,6 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog as long as no branch key was made.
-
 DO $$
 BEGIN
     IF to_regclass('catalog.key_branch') IS NOT NULL THEN

@@ -1,6 +1,4 @@
--- Run at every start. An older program works with these changes for as long as no deleted database is kept.
-
--- The databases whose actors may have written the event of a deletion that keeps the data.
+-- Only releases up to 0.6.0 use this table.
 CREATE TABLE IF NOT EXISTS catalog.kept_database (
     database_id  text PRIMARY KEY REFERENCES catalog.database ON DELETE CASCADE
 );
@@ -24,7 +22,6 @@ CREATE TABLE IF NOT EXISTS catalog.sql_drop (
 CREATE INDEX IF NOT EXISTS sql_drop_begun ON catalog.sql_drop (begun_at);
 
 -- The databases that users see. A query that reads catalog.database itself also gets the deleted ones that are kept.
--- Replacing the view at each start would wait for the queries of other nodes, so a changed view needs a new name.
 DO $$
 BEGIN
     IF to_regclass('catalog.listed_database') IS NULL THEN

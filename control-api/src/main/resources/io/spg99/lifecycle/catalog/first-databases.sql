@@ -1,5 +1,3 @@
--- Run at every start. An older program ignores the table.
-
 -- The database of POSTGRES_DB, which shares its roles as postgres does. The name counts, because tools drop that
 -- database and create it again.
 CREATE TABLE IF NOT EXISTS catalog.first_database (

@@ -1,6 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog as long as no grant was made.
-
 DO $$
 BEGIN
     IF to_regclass('catalog.sign_in_grant') IS NOT NULL THEN

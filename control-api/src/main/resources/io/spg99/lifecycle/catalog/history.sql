@@ -1,6 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog as long as no branch or restore was made.
-
 -- The password that opens only one branch. Its verifier has the salt of the tenant's.
 CREATE TABLE IF NOT EXISTS catalog.branch_password (
     database_id      text  PRIMARY KEY REFERENCES catalog.database ON DELETE CASCADE,
@@ -8,7 +5,7 @@ CREATE TABLE IF NOT EXISTS catalog.branch_password (
     verifier         text  NOT NULL
 );
 
--- The part of stored_bytes that only the history needs. ADD COLUMN IF NOT EXISTS would lock the table at every start.
+-- The part of stored_bytes that only the history needs.
 DO $$
 BEGIN
     IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.usage'::regclass

@@ -1,5 +1,3 @@
--- For programs of any version: they are no part of the catalog's format. Run at every start.
-
 -- Lists of thousands of databases are sorted by tenant.
 CREATE INDEX IF NOT EXISTS tenant_name ON catalog.tenant (name);
 -- What nodes look for again and again: the few databases among all that are in the middle of something.
@@ -14,7 +12,6 @@ CREATE INDEX IF NOT EXISTS database_history_unknown ON catalog.database (id) WHE
 -- Databases whose actor does not know its new name yet.
 CREATE INDEX IF NOT EXISTS database_renamed ON catalog.database (id) WHERE view ->> 'name' <> name;
 -- A usage report skips the databases that were deleted before its period, and looks up the last size of the others.
--- IF NOT EXISTS would lock the tables at every start.
 DO $$
 BEGIN
     IF to_regclass('catalog.usage_stored') IS NULL THEN

@@ -1,5 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so an older program still opens the catalog.
-
 -- The last verification of each database, and the next one. The system database has the ID 'system'.
 CREATE TABLE IF NOT EXISTS catalog.integrity (
     database_id    text PRIMARY KEY,
@@ -16,7 +14,7 @@ CREATE TABLE IF NOT EXISTS catalog.integrity (
     error          text
 );
 
--- The scrubber asks these questions twice a minute. CREATE INDEX IF NOT EXISTS would lock the table at every start.
+-- The scrubber asks these questions twice a minute.
 DO $$
 BEGIN
     IF to_regclass('catalog.integrity_due') IS NULL THEN

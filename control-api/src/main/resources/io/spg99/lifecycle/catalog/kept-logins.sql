@@ -1,4 +1,3 @@
--- Run at every start. An older program ignores these tables.
 DO $$
 BEGIN
     IF to_regclass('catalog.outdated_login') IS NOT NULL THEN

@@ -1,6 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog as long as no limited key was made.
-
 DO $$
 BEGIN
     IF EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.api_key'::regclass AND attname = 'sql_access') THEN

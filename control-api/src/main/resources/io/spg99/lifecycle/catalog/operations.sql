@@ -1,6 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog.
-
 DO $do$
 BEGIN
     IF to_regclass('catalog.operation') IS NOT NULL THEN

@@ -1,6 +1,3 @@
--- Run at every start. The table is no part of the catalog's version, so that a program that does not know it still
--- opens the catalog.
-
 -- The digests of the latest verifiers that were set in a database itself. A restore can bring any of them back.
 CREATE TABLE IF NOT EXISTS catalog.own_password (
     database_id  text        NOT NULL REFERENCES catalog.database ON DELETE CASCADE,

@@ -1,6 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog. Triggers and a foreign key enforce the rules, so they also bind such a program.
-
 DO $do$
 BEGIN
     IF to_regclass('catalog.revoked_key') IS NOT NULL THEN

@@ -1,4 +1,3 @@
--- Run at every start, after shared-roles.sql.
 DO $$
 BEGIN
     IF to_regclass('catalog.role_share') IS NOT NULL THEN

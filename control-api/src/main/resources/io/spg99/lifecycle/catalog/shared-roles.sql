@@ -1,4 +1,3 @@
--- Run at every start. An older program works with these tables, and catalog version 15 keeps it out once a role is shared.
 -- role-shares.sql has the tables that refer to databases. One transaction for both could deadlock with another node.
 DO $$
 BEGIN

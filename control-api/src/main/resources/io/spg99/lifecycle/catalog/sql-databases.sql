@@ -1,6 +1,3 @@
--- Run at every start. The table is no part of the catalog's version, so that a program that does not know it still
--- opens the catalog.
-
 -- What SQL has said about a database. A database without a row is no template, and allows connections.
 CREATE TABLE IF NOT EXISTS catalog.sql_database (
     database_id         text    PRIMARY KEY REFERENCES catalog.database ON DELETE CASCADE,

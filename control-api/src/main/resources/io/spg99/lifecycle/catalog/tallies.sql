@@ -1,5 +1,3 @@
--- Run at every start. This is no part of the catalog's version, so that a program that does not know it still opens the
--- catalog. Triggers keep the tables, so they stay right while such a program writes.
 DO $do$
 BEGIN
     IF to_regclass('catalog.tally') IS NOT NULL THEN

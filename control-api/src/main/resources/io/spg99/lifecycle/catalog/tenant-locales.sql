@@ -1,5 +1,3 @@
--- Run at every start. An older program ignores the table, and catalog version 15 keeps it out once there is a row.
-
 -- The locale of a tenant's new databases.
 CREATE TABLE IF NOT EXISTS catalog.tenant_locale (
     tenant_id  text PRIMARY KEY REFERENCES catalog.tenant ON DELETE CASCADE,

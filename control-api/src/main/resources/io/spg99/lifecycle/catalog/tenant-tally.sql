@@ -1,4 +1,4 @@
--- Run at every start, after tallies.sql. One transaction for both could deadlock with a query of another node.
+-- One transaction for this and tallies.sql could deadlock with a query of another node.
 DO $do$
 BEGIN
     IF to_regclass('catalog.tenant_by_age') IS NOT NULL THEN

@@ -40,7 +40,6 @@ import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
-import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
@@ -867,104 +866,19 @@ class CatalogTest {
     }
 
     @Test
-    void givenTheFirstBranch_thenTheVersionRisesSoThatOlderProgramsRefuseTheCatalog() throws SQLException {
-        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-        get(addDatabase(catalog.databases(), spec(tenant, "app")));
-        assertThrows(CompletionException.class, () -> addBranch(tenant, "app"));
-        try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
-            assertEquals(9, Catalog.version(connection));
-            assertFalse(get(catalog.refusesOlderPrograms()));
-            addBranch(tenant, "preview");
-            assertEquals(10, Catalog.version(connection));
-            assertTrue(get(catalog.refusesOlderPrograms()));
-            catalog.close();
-            catalog = open();
-            get(catalog.refuseOlderPrograms());
-            assertEquals(10, Catalog.version(connection));
-            assertFalse(get(catalog.requiresFormat5()));
-            get(catalog.requireFormat5());
-            catalog.close();
-            catalog = open();
-            assertEquals(11, Catalog.version(connection));
-            assertTrue(get(catalog.requiresFormat5()));
-            assertFalse(get(catalog.requiresFormat7()));
-            get(catalog.requireFormat7());
-            catalog.close();
-            catalog = open();
-            assertEquals(13, Catalog.version(connection));
-            assertTrue(get(catalog.requiresFormat7()));
-        }
-    }
-
-    @Test
-    void givenACatalogOfAnEarlierRelease_whenItIsOpened_thenOnlyItsFirstOpeningCountsAsTheUpgrade()
-            throws SQLException {
-        Duration week = Duration.ofDays(7);
-        catalog.close();
-        catalog = open();
-        assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)), "this release has made it");
-        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
-                Statement statement = connection.createStatement()) {
-            statement.execute("DROP TABLE catalog.upgrade");
-            catalog.close();
-            catalog = open();
-            assertTrue(get(catalog.wasUpgradedWithin(Format.V9, week)));
-
-            statement.execute("UPDATE catalog.upgrade SET at = at - interval '169 hours'");
-            catalog.close();
-            catalog = open();
-            assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)));
-
-            statement.execute("DELETE FROM catalog.upgrade WHERE version = 18");
-            catalog.close();
-            catalog = open();
-            assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
-            assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)), "each format has its own time");
-        }
-    }
-
-    @Test
-    void givenACatalogOnAMachineWithAWrongClock_whenItIsUpgraded_thenTheWeekPassesByTheClustersTime()
-            throws SQLException {
-        Duration week = Duration.ofDays(7);
-        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
-                Statement statement = connection.createStatement()) {
-            for (int days : List.of(-30, 30)) {
-                Duration others = ClusterClock.OF_PROCESS.leadOf(Instant.now().plus(Duration.ofDays(days)));
-                ClusterClock.OF_PROCESS.compareWith(List.of(others, others));
-                statement.execute("DROP TABLE catalog.upgrade");
-                catalog.close();
-                catalog = open();
-
-                statement.execute("UPDATE catalog.upgrade SET at = at - interval '167 hours'");
-                assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
-                statement.execute("UPDATE catalog.upgrade SET at = now() + interval '%d days'".formatted(days - 6));
-                assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
-                statement.execute("UPDATE catalog.upgrade SET at = at - interval '2 days'");
-                assertFalse(get(catalog.wasUpgradedWithin(Format.V12, week)));
-            }
-        } finally {
-            ClusterClock.OF_PROCESS.compareWith(List.of());
-        }
-    }
-
-    @Test
     void givenAMemberWithoutAFormat_thenItsFeaturesAreRefused_andTheirFirstUseLaterRecordsTheVersion() {
-        for (Format format : Format.values()) {
-            Feature feature = new Feature("this", format);
-            Throwable refusal =
-                    failure(feature.require(catalog, asked -> asked == format ? List.of("db2:7355") : List.of()));
-            assertInstanceOf(CatalogConflict.class, refusal);
-            assertTrue(String.valueOf(refusal.getMessage()).contains("db2:7355"));
-            assertFalse(get(catalog.requires(format)));
+        UpgradeGate mixed = new UpgradeGate(catalog, asked -> asked == Format.V18 ? List.of("db2:7355") : List.of());
+        Throwable refusal = failure(mixed.require("this", Format.V18));
+        assertInstanceOf(CatalogConflict.class, refusal);
+        assertTrue(String.valueOf(refusal.getMessage()).contains("db2:7355"));
+        assertFalse(get(catalog.requires(Format.V18)));
 
-            get(feature.require(catalog, asked -> List.of()));
-            assertTrue(get(catalog.requires(format)));
-        }
+        get(new UpgradeGate(catalog, asked -> List.of()).require("this", Format.V18));
+        assertTrue(get(catalog.requires(Format.V18)));
     }
 
     @Test
-    void givenACatalogWithoutTheView_whenItIsOpened_thenHiddenRowsAreLeftOut_andTheVersionStays() throws SQLException {
+    void givenACatalogWithoutTheView_whenItIsOpened_thenHiddenRowsAreLeftOut() throws SQLException {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec app = spec(tenant, "app");
         DatabaseSpec gone = spec(tenant, "gone");
@@ -973,10 +887,9 @@ class CatalogTest {
         catalog.close();
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             Queries.update(connection, "DROP VIEW catalog.listed_database");
+            Queries.update(connection, "DROP TABLE catalog.script");
             Queries.update(connection, "UPDATE catalog.database SET name = NULL WHERE name = 'gone'");
             catalog = open();
-
-            assertEquals(9, Catalog.version(connection));
         }
         assertEquals(
                 Map.of(app.databaseId(), "app"),
@@ -1141,12 +1054,13 @@ class CatalogTest {
         assertEquals(Map.of(JobObstacle.LOCK, 1L), get(rows.jobs().countBlocked()));
         get(rows.jobObstacle(id, Optional.empty()));
         assertEquals(Optional.empty(), get(rows.jobs().obstacle(id)));
-        get(rows.jobs().markDue(plain.databaseId()));
         assertEquals(
                 List.of(false, true, true),
                 Stream.of(plain, off, app)
                         .map(spec -> get(rows.jobs().mayHaveJobs(spec.databaseId())))
                         .toList());
+        get(rows.jobs().markDue(plain.databaseId()));
+        assertTrue(get(rows.jobs().mayHaveJobs(plain.databaseId())));
     }
 
     @Test

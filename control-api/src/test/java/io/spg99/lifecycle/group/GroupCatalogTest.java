@@ -13,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.fail;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogConflict;
-import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -102,19 +101,14 @@ class GroupCatalogTest {
     }
 
     @Test
-    void theFirstUseOfAnUndrainedGroupRaisesTheVersion_andTheNextOneWritesNothing() throws SQLException {
-        catalog.groups()
-                .set(SECOND, GroupRows.State.ACTIVE)
-                .toCompletableFuture()
-                .join();
+    void onlyTheFirstUseOfAGroupWrites() throws SQLException {
         catalog.groups().use(SECOND).toCompletableFuture().join();
-        assertTrue(catalog.requiresFormat5().toCompletableFuture().join());
+        assertTrue(catalog.groups().all().toCompletableFuture().join().containsKey(SECOND));
 
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
-            // From here on, each INSERT into these tables fails.
+            // From here on, each INSERT into this table fails.
             statement.execute("ALTER TABLE catalog.safekeeper_group ADD CHECK (false) NOT VALID");
-            statement.execute("ALTER TABLE catalog.migration ADD CHECK (false) NOT VALID");
         }
         catalog.groups().use(SECOND).toCompletableFuture().join();
     }

@@ -42,14 +42,11 @@ class DeletedDatabasesTest {
     private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final Catalog CATALOG = SERVICES.catalog();
     private static final FakeDatabases ACTORS = (FakeDatabases) SERVICES.databases();
-    private static final FakeNodes NODES = (FakeNodes) SERVICES.nodes();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
     @BeforeAll
     static void keepDeleted() {
-        ACTORS.keeps = CATALOG.deleted()
-                .policy(Duration.ofHours(1), NODES::membersWithoutFormat7)
-                .reserve();
+        ACTORS.keeps = true;
     }
 
     @AfterAll
@@ -107,31 +104,19 @@ class DeletedDatabasesTest {
         get(CATALOG.databases().project((DatabaseReply.Accepted) get(ACTORS.delete(id, true))));
     }
 
-    /** It runs first, because an undelete raises the catalog's version for good, and the plan counts all tenants. */
+    /** It runs first, because the plan counts all tenants. */
     @Test
     @Order(1)
-    void olderProgramsAreKeptOutOnlyWhileADatabaseIsKeptAndThePlanCountsNoDeletedOne() {
+    void aPurgeIsFinal_andThePlanCountsNoDeletedDatabase() {
         String dbs = tenant("first") + "/dbs/";
-        String early = create(dbs + "early");
-        NODES.withoutFormat7 = List.of("db2:7355");
-        try {
-            assertTrue(
-                    send(202, "DELETE", dbs + "early").json().path("purge_at").isNull());
-        } finally {
-            NODES.withoutFormat7 = List.of();
-        }
-        get(CATALOG.databases().remove(early));
-        assertFalse(get(CATALOG.requiresFormat7()));
 
         List<String> kept = List.of(create(dbs + "one"), create(dbs + "two"));
         kept.forEach(id -> send(202, "DELETE", dbs + id));
         for (String id : kept) {
-            assertTrue(get(CATALOG.requiresFormat7()));
             send(202, "DELETE", dbs + id + "?purge=true");
             send(404, "POST", dbs + id + "/undelete");
             get(CATALOG.databases().remove(id));
         }
-        assertFalse(get(CATALOG.requiresFormat7()));
 
         get(CATALOG.usage().choose(Plan.TRIAL));
         try {

@@ -35,7 +35,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 
 /** Databases that change state at once; some names have a fate of their own. */
 final class FakeDatabases implements Databases, Histories {
@@ -96,8 +95,8 @@ final class FakeDatabases implements Databases, Histories {
     /** How many of the next renames are answered with Unavailable. */
     final AtomicInteger postponedRenames = new AtomicInteger();
 
-    /** Whether a deletion keeps the data. It gets the database's ID, like {@code DeletionPolicy.reserve}. */
-    volatile Function<String, CompletionStage<Boolean>> keeps = id -> CompletableFuture.completedStage(false);
+    /** Whether a deletion keeps the data. */
+    volatile boolean keeps;
 
     private static CompletionStage<DatabaseReply> done(DatabaseReply reply) {
         return CompletableFuture.completedStage(reply);
@@ -169,7 +168,7 @@ final class FakeDatabases implements Databases, Histories {
 
     @Override
     public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
-        return points.isEmpty()
+        return points.isEmpty() && request instanceof PointRequest.Create
                 ? Histories.super.points(databaseId, request)
                 : CompletableFuture.completedStage(new HistoryReply.Points(points));
     }
@@ -301,7 +300,7 @@ final class FakeDatabases implements Databases, Histories {
         if (database != null && database.spec().name().equals(BUSY) && !force) {
             return done(new DatabaseReply.Conflict("the database has 1 active connections: use force=true"));
         }
-        return keeps.apply(databaseId).thenCompose(kept -> kept ? hide(databaseId) : purge(databaseId, force));
+        return keeps ? hide(databaseId) : purge(databaseId, force);
     }
 
     private CompletionStage<DatabaseReply> hide(String databaseId) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.operation.InstalledBuilds;
 import io.spg99.lifecycle.operation.NodeBuilds;
 import java.util.List;
@@ -10,8 +11,6 @@ import java.util.concurrent.CompletionStage;
 final class FakeNodes implements ClusterNodes {
 
     volatile List<String> older = List.of();
-
-    volatile List<String> withoutFormat7 = List.of();
     volatile List<NodeBuilds> builds = List.of();
 
     @Override
@@ -20,12 +19,7 @@ final class FakeNodes implements ClusterNodes {
     }
 
     @Override
-    public List<String> membersWithoutFormat7() {
-        return withoutFormat7;
-    }
-
-    @Override
-    public List<String> olderMembers() {
+    public List<String> membersWithout(Format format) {
         return older;
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import java.security.SecureRandom;
@@ -50,33 +51,34 @@ class Format7SettingsTest {
         assertTrue(message.contains(words), message);
     }
 
-    private static boolean usesFormat7() {
-        return SERVICES.catalog().requiresFormat7().toCompletableFuture().join();
+    private static boolean usesFormat18() {
+        return SERVICES.catalog().requires(Format.V18).toCompletableFuture().join();
     }
 
     /** It runs first, because nothing lowers the catalog's version again. */
     @Test
     @Order(1)
-    void givenAnOlderMember_thenOnlyThePlatformsDefaultsAreAcceptedAndTheVersionStays() {
+    void givenAMemberOfThePreviousRelease_thenOnlyANewerSettingIsRefusedAndTheVersionStays() {
         FakeNodes nodes = (FakeNodes) SERVICES.nodes();
-        String defaults = "{'role_pool_mode':'transaction','sql_managed':false,'locale':'C'}";
-        nodes.withoutFormat7 = List.of("db2:7355");
+        String defaults = "{'role_pool_mode':'transaction','sql_managed':false,'outgoing_connections':true}";
+        nodes.older = List.of("db2:7355");
         try {
             assertEquals(
                     "transaction", send(201, API, "PUT", DBS + "/plain", "{}").text("role_pool_mode"));
             send(201, API, "PUT", DBS + "/named", defaults);
             send(200, API, "PUT", DBS + "/named", defaults);
             send(200, API, "PATCH", DBS + "/plain", "{'role_pool_mode':'session'}");
-            assertRefused(409, API, "PATCH", DBS + "/plain", "{'role_pool_mode':'transaction'}", "db2:7355");
-            assertRefused(409, API, "PATCH", DBS + "/plain", "{'sql_managed':true}", "db2:7355");
-            assertRefused(409, API, "PUT", DBS + "/sorted", "{'locale':'de'}", "db2:7355");
-        } finally {
-            nodes.withoutFormat7 = List.of();
-        }
-        assertFalse(usesFormat7());
+            send(201, API, "PUT", DBS + "/sorted", "{'locale':'de'}");
 
-        send(201, API, "PUT", DBS + "/sorted", "{'locale':'de'}");
-        assertTrue(usesFormat7());
+            assertRefused(409, API, "PATCH", DBS + "/plain", "{'outgoing_connections':false}", "db2:7355");
+            assertRefused(409, API, "PUT", DBS + "/closed", "{'outgoing_connections':false}", "db2:7355");
+        } finally {
+            nodes.older = List.of();
+        }
+        assertFalse(usesFormat18());
+
+        send(201, API, "PUT", DBS + "/closed", "{'outgoing_connections':false}");
+        assertTrue(usesFormat18());
     }
 
     @Test

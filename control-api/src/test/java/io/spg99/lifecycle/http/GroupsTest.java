@@ -1,22 +1,18 @@
 package io.spg99.lifecycle.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,7 +24,6 @@ class GroupsTest {
     private static final String GROUPS = "/v2/safekeeper-groups";
 
     private final Map<SafekeeperGroup, GroupWatch.Seen> seen = new ConcurrentHashMap<>();
-    private final List<String> older = new CopyOnWriteArrayList<>();
     private final ApiServices services = TestServices.with(ROOT, new TwoGroups());
     private final TestApi api = TestApi.serve(services, ROOT);
     private int databases;
@@ -53,11 +48,6 @@ class GroupsTest {
         @Override
         public Seen see(SafekeeperGroup group) {
             return seen.getOrDefault(group, GroupWatch.NONE.see(group));
-        }
-
-        @Override
-        public List<String> olderMembers() {
-            return older;
         }
     }
 
@@ -108,18 +98,6 @@ class GroupsTest {
                 api.get(GROUPS).json().at("/items/1").toString());
         seen.remove(new SafekeeperGroup(2));
         assertEquals(4, api.get(GROUPS).json().at("/items/1/databases").asInt(), "a silent group is still listed");
-    }
-
-    @Test
-    void anOlderMemberKeepsDatabasesInTheFirstGroup_andTheFirstUseOfAnotherKeepsOlderProgramsOut() {
-        older.add("db3:17355");
-        assertEquals(1, groupOfNext(""));
-        assertTrue(create(api, ",\"safekeeper_group\":2").text("message").contains("db3:17355"));
-        assertFalse(services.catalog().requiresFormat5().toCompletableFuture().join());
-
-        older.clear();
-        assertEquals(2, groupOfNext(""));
-        assertTrue(services.catalog().requiresFormat5().toCompletableFuture().join());
     }
 
     @Test

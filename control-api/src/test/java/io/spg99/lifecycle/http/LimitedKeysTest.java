@@ -252,21 +252,4 @@ class LimitedKeysTest {
         assertTrue(entries.contains("role:audited") && entries.contains("requireScript"), entries);
         assertFalse(entries.contains("planted"), entries);
     }
-
-    /** That node would show the passwords to the key. */
-    @Test
-    void besideAnOlderNode_noLimitedKeyIsCreated() {
-        FakeNodes nodes = (FakeNodes) SERVICES.nodes();
-        nodes.withoutFormat7 = List.of("db2");
-        try {
-            for (String more : List.of("", ",'tenant':'shop','database':'app'")) {
-                String refusal = expect(409, API, "POST", "/v2/keys", "{'name':'a','sql':'read'" + more + "}")
-                        .text("message");
-                assertTrue(refusal.contains("limited keys") && refusal.contains("db2"), refusal);
-            }
-            expect(201, API, "POST", "/v2/keys", "{'name':'as before'}");
-        } finally {
-            nodes.withoutFormat7 = List.of();
-        }
-    }
 }

@@ -184,15 +184,4 @@ class LoginRoutesTest {
         assertEquals(
                 0, services.catalog().sqlLogins().sweep().toCompletableFuture().join());
     }
-
-    @Test
-    void givenAnOlderNode_thenNoLoginIsCreated() {
-        FakeNodes nodes = (FakeNodes) services.nodes();
-        nodes.withoutFormat7 = List.of("db2");
-        try {
-            assertEquals(409, create(api, "read").status());
-        } finally {
-            nodes.withoutFormat7 = List.of();
-        }
-    }
 }

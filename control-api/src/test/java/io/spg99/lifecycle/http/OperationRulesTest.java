@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -228,7 +227,7 @@ class OperationRulesTest {
 
     @BeforeAll
     static void keepDeleted() {
-        ((FakeDatabases) SERVICES.databases()).keeps = id -> CompletableFuture.completedStage(true);
+        ((FakeDatabases) SERVICES.databases()).keeps = true;
     }
 
     @AfterAll

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.RestorePointView;
@@ -38,33 +37,17 @@ class PointScheduleSettingTest {
                     "127.0.0.1",
                     0));
 
-    /** The first use of a schedule changes the catalog for good, so this comes before all tests. */
     @BeforeAll
-    static void anOlderMemberPreventsEverySchedule_alsoTheDefault() {
-        FakeNodes nodes = (FakeNodes) SERVICES.nodes();
+    static void createDatabases() {
         send(201, API, "POST", "/v2/tenants", "{'name':'acme'}");
-        nodes.withoutFormat7 = List.of("db2:7355");
-
-        assertTrue(send(409, API, "POST", DBS, "{'name':'early'}").body().contains("point_schedule"));
         send(201, API, "POST", DBS, "{'name':'early','point_schedule':'none'}");
-        send(409, API, "PATCH", DBS + "/early", "{'point_schedule':'daily=1'}");
-        assertEquals(
-                "0", API.get(DBS + "/early/restore-points?not_kept_by=none").text("total"));
-        assertFalse(hasFormat());
-
-        nodes.withoutFormat7 = List.of();
         send(201, API, "POST", DBS, "{'name':'app'}");
-        assertTrue(hasFormat());
     }
 
     @AfterAll
     static void stop() {
         API.close();
         SERVICES.catalog().close();
-    }
-
-    private static boolean hasFormat() {
-        return SERVICES.catalog().requires(Format.V17).toCompletableFuture().join();
     }
 
     /** The body has apostrophes for quotation marks. */

@@ -6,14 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.group.Placement;
-import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.DatabaseClients;
 import io.spg99.lifecycle.operation.DatabaseOperations;
@@ -45,13 +42,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 
 /** How a database gets and changes its version, on a platform whose default is 18. */
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PostgresVersionsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs/";
@@ -115,7 +108,6 @@ class PostgresVersionsTest {
     @BeforeEach
     void installBothVersions() {
         DATABASES.trials.clear();
-        NODES.withoutFormat7 = List.of();
         NODES.builds = List.of(node("db1", "18-new", "18-icu", "17-icu"), node("db2", "18-icu", "17-icu"));
     }
 
@@ -145,19 +137,8 @@ class PostgresVersionsTest {
         return DATABASES.spec(send(201, "PUT", name, body).text("id")).build();
     }
 
-    /** It runs first, because nothing lowers the catalog's version again. */
     @Test
-    @Order(1)
-    void givenAnOlderMemberOrAMissingBuild_thenNothingIsStored() {
-        NODES.withoutFormat7 = List.of("db3:7355");
-        for (String body : List.of(
-                "{}",
-                "{'postgres_version':18}",
-                "{'postgres_build':'17-icu'}",
-                "{'postgres_version':18,'from':{'database':'old'}}")) {
-            assertRefused(409, "PUT", "first", body, "older version (db3:7355)");
-        }
-        NODES.withoutFormat7 = List.of();
+    void givenAMissingBuild_thenNothingIsStored() {
         NODES.builds = List.of(node("db1", "18-icu"), node("db2", "17-icu"));
         assertRefused(409, "PUT", "first", "{}", "on db2: the operator must run 'spg99 postgres add --version 18'");
         assertEquals(
@@ -166,39 +147,11 @@ class PostgresVersionsTest {
                         .json()
                         .path("postgres_versions")
                         .toString());
-        assertFalse(get(SERVICES.catalog().requires(Format.V11)));
 
         installBothVersions();
         assertEquals(
                 18,
                 send(201, "PUT", "first", "{}").json().path("postgres_version").intValue());
-        assertTrue(get(SERVICES.catalog().requires(Format.V11)));
-    }
-
-    @Test
-    void givenAnOlderMember_thenATimelineOf18IsNotAdopted() {
-        String id = send(201, "PUT", "lost", "{}").text("id");
-        Copy timeline = new Copy(((HistoryReply.Located) get(DATABASES.locate(id, Moment.NOW))).source(), true);
-        NODES.withoutFormat7 = List.of("db3:7355");
-
-        String refusal = assertThrows(
-                        CompletionException.class,
-                        () -> versionOfNew(root(), "found", new NewDatabase.Adopted(timeline)))
-                .toString();
-
-        assertTrue(refusal.contains("PostgreSQL 18 cannot be used"), refusal);
-    }
-
-    @Test
-    void givenAnOlderMember_thenARestartIsRefused() {
-        NODES.withoutFormat7 = List.of("db3:7355");
-
-        assertRefused(
-                409,
-                "POST",
-                "old/restart",
-                "",
-                "the restart of a database cannot be used until the upgrade is complete");
     }
 
     @Test
@@ -250,7 +203,6 @@ class PostgresVersionsTest {
 
     @Test
     void aCheckListsAllObstaclesAndWhatItCouldNotCheck_andTheUpgradeIsRefusedForTheSame() {
-        NODES.withoutFormat7 = List.of("db3:7355");
         NODES.builds = List.of(node("db1", "18-icu"));
 
         DatabaseOperations.Upgrade upgrade = new DatabaseOperations.Upgrade(
@@ -262,7 +214,6 @@ class PostgresVersionsTest {
         List<String> obstacles = get(OPERATIONS.check(root(), upgrade)).obstacles();
 
         for (String words : List.of(
-                "db3:7355",
                 "programs of PostgreSQL 17 that db1 lacks",
                 "the contents of the database could not be checked: it is closed")) {
             assertTrue(obstacles.toString().contains(words), obstacles::toString);
@@ -299,15 +250,6 @@ class PostgresVersionsTest {
     }
 
     @Test
-    void givenAnOlderMember_thenTheCheckOfAChangeOfBuildDoesNotPassWithoutItsTrial() {
-        NODES.withoutFormat7 = List.of("db3:7355");
-
-        TestApi.Answer report = send(200, "POST", "old/upgrade", "{" + CHECK_OF_A_BUILD + "}");
-
-        assertTrue(report.json().path("obstacles").toString().contains("db3:7355"), report::body);
-    }
-
-    @Test
     void aCheckWithoutATrialIsThatOfThePreviousRelease() {
         send(200, "POST", "old/upgrade", "{'postgres_version':17,'check':true,'trial':false}");
         assertRefused(409, "POST", "old/upgrade", "{" + CHECK_OF_A_BUILD + ",'trial':false}", "changes its build");
@@ -321,8 +263,6 @@ class PostgresVersionsTest {
             assertRefused(400, "POST", "old/upgrade", "{'postgres_version':18,'max_pause':" + limit + "}", "1s to 1d");
         }
         assertRefused(400, "PATCH", "old", "{'max_pause':'5s'}", "limits a change of build");
-        NODES.withoutFormat7 = List.of("db3:7355");
-        assertRefused(409, "PATCH", "old", "{'postgres_build':'17-icu','max_pause':5}", "max_pause cannot be used");
     }
 
     @Test

@@ -81,7 +81,6 @@ class RenamesTest {
         assertEquals(shop.spec().databaseId(), API.get(DBS + "/store").text("id"));
         assertEquals("store", API.get(DBS + "/store").text("name"));
         assertEquals(404, API.get(DBS + "/shop").status());
-        assertTrue(get(SERVICES.catalog().requiresFormat7()));
         assertEquals("store", API.get(DBS + "/preview").text("parent"));
         for (String list : List.of(DBS + "?parent=store", "/v2/dbs?search=preview")) {
             assertEquals("store", API.get(list).json().at("/items/0/parent").asText(), list);
@@ -98,13 +97,6 @@ class RenamesTest {
         assertRefused(Refused.Kind.NAME_TAKEN, "already exists", blog, "blog");
         assertRefused(Refused.Kind.INVALID_NAME, "invalid", blog, "my blog");
         assertRefused(Refused.Kind.RESERVED_NAME, "reserved", blog, "spg99-agent");
-        FakeNodes nodes = (FakeNodes) SERVICES.nodes();
-        nodes.withoutFormat7 = List.of("db2:7355");
-        try {
-            assertRefused(Refused.Kind.CONFLICT, "db2:7355", blog, "news");
-        } finally {
-            nodes.withoutFormat7 = List.of();
-        }
 
         assertEquals("blog", API.get(DBS + "/blog").text("name"));
     }

@@ -1,14 +1,12 @@
 package io.spg99.lifecycle.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,10 +22,8 @@ class RestorePointRoutesTest {
     private static final String APP = "/v2/tenants/acme/dbs/app";
     private static final String POINTS = APP + "/restore-points";
 
-    /** The cluster has an older member throughout. */
     @BeforeAll
     static void createDatabase() {
-        ((FakeNodes) SERVICES.nodes()).older = List.of("db2:7355");
         API.send("POST", "/v2/tenants", json("{'name':'acme'}"));
         API.send("POST", "/v2/tenants/acme/dbs", json("{'name':'app'}"));
     }
@@ -48,10 +44,7 @@ class RestorePointRoutesTest {
     }
 
     @Test
-    void givenAnOlderMember_thenNoPointIsCreatedAndTheWayBackStaysOpen() {
-        assertRefused(409, "db2:7355", API.send("POST", POINTS, json("{'name':'v1'}")));
-
-        assertFalse(SERVICES.catalog().requiresFormat5().toCompletableFuture().join());
+    void givenNoPoints_thenTheListIsEmptyAndANameIsNotFound() {
         assertEquals("0", API.get(POINTS).text("total"));
         assertRefused(404, "no restore point", API.get(POINTS + "/v1"));
     }

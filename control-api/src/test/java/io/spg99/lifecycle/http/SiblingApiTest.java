@@ -93,7 +93,7 @@ class SiblingApiTest {
 
     @Test
     void givenADropThatALostNodeCompleted_whenAnotherNodeGetsIt_thenALaterDatabaseOfThatNameStays() {
-        ((FakeDatabases) services.databases()).keeps = id -> CompletableFuture.completedStage(true);
+        ((FakeDatabases) services.databases()).keeps = true;
         assertEquals("ok", state(request("1", Kind.CREATE, "second"), true, false));
         String notice = answer(request("2", Kind.DROP, "second"), true, false)
                 .message()
@@ -116,7 +116,7 @@ class SiblingApiTest {
 
     @Test
     void givenAWaitForAFreeName_whenThisNodeHidesOrRemovesTheDatabase_thenItEndsWithoutAPoll() throws Exception {
-        ((FakeDatabases) services.databases()).keeps = id -> CompletableFuture.completedStage(true);
+        ((FakeDatabases) services.databases()).keeps = true;
         String other = api.post("/v2/tenants/acme/dbs", "{\"name\":\"other\"}").text("id");
         CompletableFuture<Boolean> hidden = awaitUnlisted(app, HANG);
         CompletableFuture<Boolean> removed = awaitUnlisted(other, HANG);

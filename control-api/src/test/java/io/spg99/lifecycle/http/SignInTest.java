@@ -12,7 +12,6 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.base.text.Digests;
 import io.spg99.base.text.Quoting;
 import io.spg99.lifecycle.catalog.CatalogConflict;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Grant;
 import io.spg99.lifecycle.catalog.Person;
 import io.spg99.lifecycle.catalog.Secrets;
@@ -249,7 +248,6 @@ class SignInTest {
                         .map(key::text)
                         .toList());
         assertEquals(Duration.ofHours(1), lifetime(key));
-        assertTrue(SERVICES.catalog().requires(Format.V15).toCompletableFuture().join());
         TestApi api = API.with(key.text("api_key"));
         expect(200, api.get(CURRENT));
         LEAD.set(Duration.ofHours(1));
@@ -851,7 +849,7 @@ class SignInTest {
     }
 
     @Test
-    void givenNoProvider_whenAGrantIsAskedFor_thenItIsRefusedAndTheFormatStays() {
+    void givenNoProvider_whenAGrantIsAskedFor_thenItIsRefused() {
         ApiServices services = TestServices.with(ROOT, TreeMap::new);
         try (TestApi node = TestApi.serve(services, ROOT)) {
             assertEquals(
@@ -860,10 +858,6 @@ class SignInTest {
                     400, "has no provider", send(node, "PUT", "/v2/grants/a", "{'provider':'a','claims':{'a':'b'}}"));
             assertRefused(403, "no grant", signIn(node, Map.of("grant", "a", "id_token", PROVIDER.token(Map.of()))));
             assertEquals("0", node.get("/v2/people").text("total"));
-            assertFalse(services.catalog()
-                    .requires(Format.V15)
-                    .toCompletableFuture()
-                    .join());
         } finally {
             services.catalog().close();
         }

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.sibling;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingAnswer.Sibling;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class SiblingClientTest {
 
     private final ActorTestKit kit = ActorTestKit.create();
-    private final SiblingClient client = new SiblingClient(kit.system(), () -> false);
+    private final SiblingClient client = new SiblingClient(kit.system());
 
     @AfterEach
     void stop() {
@@ -121,19 +120,5 @@ class SiblingClientTest {
         SiblingAnswer answer = await(client.ask(request("1", "app", Kind.LIST), () -> false));
 
         assertEquals(Refusal.UNAVAILABLE, answer.message().orElseThrow().sqlState());
-    }
-
-    @Test
-    void givenOnlyOlderControlNodes_whenASessionAsks_thenAListHasANoticeAndADropFails() {
-        SiblingClient early = new SiblingClient(kit.system(), () -> true);
-
-        assertFalse(await(early.ask(request("1", "app", Kind.LIST), () -> true))
-                .message()
-                .orElseThrow()
-                .failed());
-        assertTrue(await(early.ask(request("2", "app", Kind.DROP), () -> true))
-                .message()
-                .orElseThrow()
-                .failed());
     }
 }

@@ -34,7 +34,6 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
 import io.spg99.lifecycle.database.InternalMessage.Answered;
 import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
-import io.spg99.lifecycle.database.InternalMessage.DeletionReserved;
 import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
 import io.spg99.lifecycle.database.InternalMessage.Elapsed;
 import io.spg99.lifecycle.database.InternalMessage.FromFreeze;
@@ -124,9 +123,6 @@ record CommandRouter(
             case Look look -> answer(look.replyTo(), StatementsSeen.ASLEEP);
             case Inspected inspected -> runNow(() -> parts.status.onInspected(nothing, inspected));
             case DeleteInspected inspected -> answer(inspected.request().replyTo(), new DatabaseReply.NotFound());
-            case DeletionReserved reserved ->
-                runNow(() ->
-                        reserved.replyTo().ifPresent(replyTo -> actor.answer(replyTo, new DatabaseReply.NotFound())));
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
             case Database.ClientWaits waits -> effects.none();
@@ -232,7 +228,6 @@ record CommandRouter(
             case Projected projected -> onProjected(database, projected.outcome());
             case Inspected inspected -> runNow(() -> parts.status.onInspected(database, inspected));
             case DeleteInspected inspected -> perform(database, parts.deletions.onInspected(database, inspected));
-            case DeletionReserved reserved -> perform(database, parts.deletions.onReserved(database, reserved));
             case DemandInspected inspected -> perform(database, parts.waking.onDemandInspected(database, inspected));
             case PassivationInspected inspected ->
                 perform(database, parts.passivation.onInspected(database, inspected));

@@ -4,23 +4,17 @@ import com.typesafe.config.Config;
 import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.model.Tunables;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /**
  * Says whether the data of a deleted database is kept.
  *
  * @param period for how long; zero makes every deletion final
- * @param reserve takes a database's ID, and keeps programs that cannot read a hidden database from starting while that
- *     database exists. Its result is false if such a program is a member already.
  */
-public record DeletionPolicy(Duration period, Function<String, CompletionStage<Boolean>> reserve) {
+public record DeletionPolicy(Duration period) {
 
     public static final String SETTING = "spg99.lifecycle.keep-deleted";
 
-    public static final DeletionPolicy FINAL =
-            new DeletionPolicy(Duration.ZERO, id -> CompletableFuture.completedStage(false));
+    public static final DeletionPolicy FINAL = new DeletionPolicy(Duration.ZERO);
 
     /** Tests and previews create and delete databases by the hundred. */
     private static final Duration SHORT_PERIOD = Duration.ofHours(1);

@@ -8,13 +8,11 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * What Database actors need to archive, branch, restore and undelete.
  *
  * @param recovery how often the platform was recovered from its bucket
- * @param whyNoSeals says why the cluster can have no branch or restore at the moment, if that is so
  * @param lags shows how far snapshots and the archive are behind
  * @param isRunning tells whether this node has heard from a Safekeeper of a group lately
  * @param routineCommits is present only for the system database
@@ -23,7 +21,6 @@ import java.util.function.Supplier;
 public record HistoryServices(
         TimelineHistories timelines,
         int recovery,
-        Supplier<Optional<String>> whyNoSeals,
         StorageLags lags,
         Predicate<SafekeeperGroup> isRunning,
         DeletionPolicy deletions,
@@ -31,17 +28,15 @@ public record HistoryServices(
         Function<Instant, DeletionTime> deletionTime) {
 
     public HistoryServices with(DeletionPolicy policy) {
-        return new HistoryServices(
-                timelines, recovery, whyNoSeals, lags, isRunning, policy, routineCommits, deletionTime);
+        return new HistoryServices(timelines, recovery, lags, isRunning, policy, routineCommits, deletionTime);
     }
 
     public HistoryServices withRoutine(RoutineCommits commits) {
-        return new HistoryServices(
-                timelines, recovery, whyNoSeals, lags, isRunning, deletions, Optional.of(commits), deletionTime);
+        return new HistoryServices(timelines, recovery, lags, isRunning, deletions, Optional.of(commits), deletionTime);
     }
 
     public HistoryServices withDeletionTime(Function<Instant, DeletionTime> time) {
-        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, deletions, routineCommits, time);
+        return new HistoryServices(timelines, recovery, lags, isRunning, deletions, routineCommits, time);
     }
 
     /** Returns services that refuse every request, as if no Pageserver could ever be reached. */
@@ -49,7 +44,6 @@ public record HistoryServices(
         return new HistoryServices(
                 new NoHistories(),
                 0,
-                () -> Optional.of(NoHistories.REASON),
                 StorageLags.unbound(),
                 group -> true,
                 DeletionPolicy.FINAL,

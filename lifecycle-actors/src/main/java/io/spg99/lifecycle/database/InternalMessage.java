@@ -99,14 +99,6 @@ public sealed interface InternalMessage extends Database.Command {
     record DeleteInspected(Database.Delete request, Optional<PoolsEvent.Activity> activity)
             implements InternalMessage {}
 
-    /**
-     * @param replyTo empty if the database has expired
-     * @param dropped SQL has asked
-     * @param keeps the result of {@link DeletionPolicy#reserve}
-     */
-    record DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, boolean dropped, Outcome<Boolean> keeps)
-            implements InternalMessage {}
-
     /** The pools' activity just after {@code generation} was lost, or while the quorum was unreachable. */
     record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements InternalMessage {}
 

@@ -27,7 +27,6 @@ final class InterruptedRequest<R> {
     private final Function<Duration, CompletionStage<R>> ask;
     private final Predicate<R> isInterrupted;
     private final BooleanSupplier hostLost;
-    private final BooleanSupplier mayRepeat;
     private final long deadline;
 
     private final CompletableFuture<R> answer = new CompletableFuture<>();
@@ -38,28 +37,24 @@ final class InterruptedRequest<R> {
             Function<Duration, CompletionStage<R>> ask,
             Predicate<R> isInterrupted,
             BooleanSupplier hostLost,
-            BooleanSupplier mayRepeat,
             Duration limit) {
         this.ask = ask;
         this.isInterrupted = isInterrupted;
         this.hostLost = hostLost;
-        this.mayRepeat = mayRepeat;
         this.deadline = System.nanoTime() + limit.toNanos();
     }
 
     /**
      * @param ask sends the request, and waits for its answer for the given time
      * @param hostLost tells whether a compute node was lost since the first attempt
-     * @param mayRepeat tells whether a repetition is harmless at present
      * @param limit the time for all attempts together
      */
     static <R> CompletionStage<R> repeat(
             Function<Duration, CompletionStage<R>> ask,
             Predicate<R> isInterrupted,
             BooleanSupplier hostLost,
-            BooleanSupplier mayRepeat,
             Duration limit) {
-        InterruptedRequest<R> request = new InterruptedRequest<>(ask, isInterrupted, hostLost, mayRepeat, limit);
+        InterruptedRequest<R> request = new InterruptedRequest<>(ask, isInterrupted, hostLost, limit);
         request.send(limit);
         CHECKS.run(request::check);
         return request.answer;
@@ -90,7 +85,7 @@ final class InterruptedRequest<R> {
     /** Returns false if the request must not be sent again. */
     private boolean sendAgain() {
         Duration left = Duration.ofNanos(deadline - System.nanoTime());
-        if (answer.isDone() || left.toMillis() <= 0 || !mayRepeat.getAsBoolean()) {
+        if (answer.isDone() || left.toMillis() <= 0) {
             return false;
         }
         send(left);

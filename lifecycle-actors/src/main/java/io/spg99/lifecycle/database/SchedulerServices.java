@@ -11,54 +11,42 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * What the scheduled jobs of a node's databases share.
  *
  * @param wakes limits how many databases wake for jobs at once
  * @param clientsWait says, without blocking, whether other wakes wait for their turn on this node
- * @param requireFormat fails while a node is a member that runs no jobs, and keeps such nodes out afterwards
  * @param awaitListeners lets the clients that wait for a database's notifications listen on its new writer
  */
 public record SchedulerServices(
         StartQueue wakes,
         BooleanSupplier clientsWait,
-        Supplier<CompletionStage<?>> requireFormat,
         Timer delay,
         Counter succeeded,
         Counter failed,
         Function<String, CompletionStage<?>> awaitListeners) {
 
     public SchedulerServices withListeners(Function<String, CompletionStage<?>> await) {
-        return new SchedulerServices(wakes, clientsWait, requireFormat, delay, succeeded, failed, await);
+        return new SchedulerServices(wakes, clientsWait, delay, succeeded, failed, await);
     }
 
-    public static SchedulerServices from(
-            Config config,
-            BooleanSupplier clientsWait,
-            Supplier<CompletionStage<?>> requireFormat,
-            MeterRegistry meters) {
+    public static SchedulerServices from(Config config, BooleanSupplier clientsWait, MeterRegistry meters) {
         int configured = config.getInt("spg99.lifecycle.job-wakes-at-once");
         int atOnce =
                 configured > 0 ? configured : Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        return of(atOnce, clientsWait, requireFormat, meters);
+        return of(atOnce, clientsWait, meters);
     }
 
     /** Returns services whose metrics nobody reads. */
     public static SchedulerServices unmeasured() {
-        return of(1, () -> false, () -> CompletableFuture.completedStage(true), new SimpleMeterRegistry());
+        return of(1, () -> false, new SimpleMeterRegistry());
     }
 
-    static SchedulerServices of(
-            int wakesAtOnce,
-            BooleanSupplier clientsWait,
-            Supplier<CompletionStage<?>> requireFormat,
-            MeterRegistry meters) {
+    static SchedulerServices of(int wakesAtOnce, BooleanSupplier clientsWait, MeterRegistry meters) {
         return new SchedulerServices(
                 new StartQueue(wakesAtOnce),
                 clientsWait,
-                requireFormat,
                 Timer.builder("spg99.job.delay")
                         .description("time from the due time of a scheduled job to the start of its run")
                         .register(meters),

@@ -54,15 +54,6 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** Role of the nodes on which Database actors run. */
     public static final String ROLE = "compute";
 
-    /** The role of the nodes that can read {@link Database.ClientWaits}. Older programs ignore it. */
-    public static final String NAMES_CLIENTS = "names-waiting-clients";
-
-    /** The role of the nodes that can read {@link Database.SleepIfUnused}. Older programs ignore it. */
-    public static final String SLEEPS_IF_UNUSED = "sleeps-if-unused";
-
-    /** The role of format 14, whose nodes recognize a repeated request for a restore or a restore point by its ID. */
-    public static final String KNOWS_REPETITIONS = "reads-format-14";
-
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
     /** More would tell an operator nothing new. */
@@ -171,13 +162,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public void nameWaiting(String databaseId, ClientOrigin client) {
-        if (allHostsHave(NAMES_CLIENTS)) {
-            sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.ClientWaits(client));
-        }
-    }
-
-    private boolean allHostsHave(String role) {
-        return cluster.state().members().forall(member -> !member.hasRole(ROLE) || member.hasRole(role));
+        sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.ClientWaits(client));
     }
 
     @Override
@@ -238,9 +223,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> sleepIfUnused(String databaseId) {
-        return allHostsHave(SLEEPS_IF_UNUSED)
-                ? askRepeatable(databaseId, Database.SleepIfUnused::new, askTimeout)
-                : describe(databaseId);
+        return askRepeatable(databaseId, Database.SleepIfUnused::new, askTimeout);
     }
 
     @Override
@@ -334,18 +317,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private CompletionStage<HistoryReply> changePoint(
             String databaseId, PointRequest request, Optional<TimelineId> id) {
-        return askHistory(
-                databaseId, replyTo -> new Database.Points(request, id, replyTo), createTimeout, whileKnown());
+        return askHistory(databaseId, replyTo -> new Database.Points(request, id, replyTo), createTimeout);
     }
 
     private static Optional<TimelineId> newId() {
         return Optional.of(new TimelineId(UUID.randomUUID().toString().replace("-", "")));
-    }
-
-    /** Tells whether a request with an ID may be repeated. An older node would ignore the ID, and execute it again. */
-    private BooleanSupplier whileKnown() {
-        boolean atFirst = allHostsHave(KNOWS_REPETITIONS);
-        return () -> atFirst && allHostsHave(KNOWS_REPETITIONS);
     }
 
     @Override
@@ -357,17 +333,13 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
         Optional<TimelineId> timeline = newId();
         return askRepeatable(
-                databaseId,
-                replyTo -> new Database.Restore(from, extensions, timeline, replyTo),
-                createTimeout,
-                whileKnown());
+                databaseId, replyTo -> new Database.Restore(from, extensions, timeline, replyTo), createTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> move(String databaseId, GroupMove move) {
         Optional<TimelineId> timeline = newId();
-        return askRepeatable(
-                databaseId, replyTo -> new Database.ChangeGroup(move, timeline, replyTo), createTimeout, whileKnown());
+        return askRepeatable(databaseId, replyTo -> new Database.ChangeGroup(move, timeline, replyTo), createTimeout);
     }
 
     @Override
@@ -383,38 +355,20 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** Sends a request that has the same effect if the database gets it twice. */
     private CompletionStage<DatabaseReply> askRepeatable(
             String databaseId, Function<ActorRef<DatabaseReply>, Database.Command> command, Duration timeout) {
-        return askRepeatable(databaseId, command, timeout, () -> true);
-    }
-
-    private CompletionStage<DatabaseReply> askRepeatable(
-            String databaseId,
-            Function<ActorRef<DatabaseReply>, Database.Command> command,
-            Duration timeout,
-            BooleanSupplier mayRepeat) {
         return InterruptedRequest.repeat(
                 left -> ask(databaseId, command, left),
                 reply -> reply instanceof DatabaseReply.Unavailable later && later.interrupted(),
                 hostLoss(),
-                mayRepeat,
                 timeout);
     }
 
     /** The same for a request about the history. */
     private CompletionStage<HistoryReply> askHistory(
             String databaseId, Function<ActorRef<HistoryReply>, Database.Command> command, Duration timeout) {
-        return askHistory(databaseId, command, timeout, () -> true);
-    }
-
-    private CompletionStage<HistoryReply> askHistory(
-            String databaseId,
-            Function<ActorRef<HistoryReply>, Database.Command> command,
-            Duration timeout,
-            BooleanSupplier mayRepeat) {
         return InterruptedRequest.repeat(
                 left -> sharding.entityRefFor(Database.KEY, databaseId).ask(command, left),
                 reply -> reply instanceof HistoryReply.Unavailable later && later.interrupted(),
                 hostLoss(),
-                mayRepeat,
                 timeout);
     }
 

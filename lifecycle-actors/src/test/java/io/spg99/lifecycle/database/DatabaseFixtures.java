@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Values for tests, with the usual defaults for what a test does not care about. */
@@ -90,17 +89,9 @@ public final class DatabaseFixtures {
         return new NodeStates(Set::of, Optional.empty(), (node, build) -> false, node -> false);
     }
 
-    public static HistoryServices historyServices(
-            TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals, StorageLags lags) {
+    public static HistoryServices historyServices(TimelineHistories timelines, int recovery, StorageLags lags) {
         return new HistoryServices(
-                timelines,
-                recovery,
-                whyNoSeals,
-                lags,
-                group -> true,
-                DeletionPolicy.FINAL,
-                Optional.empty(),
-                DeletionTime::of);
+                timelines, recovery, lags, group -> true, DeletionPolicy.FINAL, Optional.empty(), DeletionTime::of);
     }
 
     public static PageserverReply.Snapshot snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes) {

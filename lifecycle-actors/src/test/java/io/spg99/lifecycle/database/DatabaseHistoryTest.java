@@ -129,7 +129,6 @@ class DatabaseHistoryTest {
                 new HistoryServices(
                         histories,
                         1,
-                        Optional::empty,
                         StorageLags.unbound(),
                         SafekeeperGroup::isFirst,
                         DeletionPolicy.FINAL,
@@ -221,8 +220,8 @@ class DatabaseHistoryTest {
 
     /** Like the system database, it asks before each upload whether that has only routine commits. */
     private World runningWithRoutine(AtomicBoolean routine) {
-        HistoryServices services = historyServices(
-                histories, 0, Optional::empty, new StorageLags(Clock.systemUTC(), 16_000, new DatabaseProblems()));
+        HistoryServices services =
+                historyServices(histories, 0, new StorageLags(Clock.systemUTC(), 16_000, new DatabaseProblems()));
         World world = new World(
                 KIT,
                 services.withRoutine(

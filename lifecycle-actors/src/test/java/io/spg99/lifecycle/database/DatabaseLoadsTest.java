@@ -161,7 +161,7 @@ class DatabaseLoadsTest {
         MeterRegistry ofNode = new SimpleMeterRegistry();
         lags.bindTo(ofNode);
         Gauge heldBack = ofNode.get("spg99.held.back.databases").gauge();
-        World world = new World(KIT, historyServices(new FakeHistories(), 0, Optional::empty, lags));
+        World world = new World(KIT, historyServices(new FakeHistories(), 0, lags));
         world.create();
         world.wake(2);
         world.report(report(2, 0, 1, HELD));

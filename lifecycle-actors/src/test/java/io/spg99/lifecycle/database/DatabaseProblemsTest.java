@@ -35,7 +35,7 @@ class DatabaseProblemsTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final DatabaseProblems problems = new DatabaseProblems();
     private final StorageLags lags = new StorageLags(Clock.systemUTC(), 0, problems);
-    private final World world = new World(KIT, historyServices(new FakeHistories(), 0, Optional::empty, lags));
+    private final World world = new World(KIT, historyServices(new FakeHistories(), 0, lags));
 
     @BeforeEach
     void wake() {

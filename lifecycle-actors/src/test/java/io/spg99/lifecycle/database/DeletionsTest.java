@@ -34,9 +34,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -54,13 +51,11 @@ class DeletionsTest {
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
     private static final Duration PERIOD = Duration.ofDays(7);
 
-    private final AtomicReference<CompletionStage<Boolean>> reservation =
-            new AtomicReference<>(CompletableFuture.completedStage(true));
     private volatile List<DeletionTime.Gap> gaps = List.of();
     private final World world = new World(
             KIT,
             HistoryServices.none()
-                    .with(new DeletionPolicy(PERIOD, id -> reservation.get()))
+                    .with(new DeletionPolicy(PERIOD))
                     .withDeletionTime(now -> new DeletionTime(now, gaps)));
 
     @BeforeEach
@@ -278,25 +273,6 @@ class DeletionsTest {
         delete(true);
         world.accepted();
         world.expectWritten(DatabaseEvent.DeletionStarted.class);
-    }
-
-    @Test
-    void givenAnOlderMember_thenADeletionIsFinalAndWritesNoNewKindOfEvent() {
-        reservation.set(CompletableFuture.completedStage(false));
-        delete(false);
-
-        assertEquals(Optional.empty(), world.accepted().history().purgeAt());
-        world.expectWritten(DatabaseEvent.DeletionStarted.class);
-        assertFalse(world.written().stream().anyMatch(DatabaseEvent.DatabaseHidden.class::isInstance));
-    }
-
-    @Test
-    void givenThatTheCatalogFails_thenNothingIsDeleted() {
-        reservation.set(CompletableFuture.failedStage(new IllegalStateException("no catalog")));
-        delete(false);
-
-        world.replies.expectMessageClass(DatabaseReply.Unavailable.class);
-        world.expectWritten(DatabaseEvent.TimelineCreated.class);
     }
 
     @Test

@@ -36,7 +36,6 @@ final class FakeHistories implements TimelineHistories {
         return new HistoryServices(
                 this,
                 recovery,
-                Optional::empty,
                 StorageLags.unbound(),
                 group -> true,
                 DeletionPolicy.FINAL,

@@ -208,15 +208,6 @@ class JobSchedulerTest {
     }
 
     @Test
-    void givenANodeOfAnOlderRelease_whenASessionWaitsToCreateTheExtension_thenItIsNotReleased() {
-        world.wake(2);
-        world.hasOlderNode.set(true);
-        send(report(world, HOUR, List.of(), List.of()), true);
-        assertWriterHearsNothing();
-        assertEquals(List.of(), world.catalog.nextJobs);
-    }
-
-    @Test
     void givenALostWriter_whenItMayHaveChangedJobs_thenTheCatalogCountsThemAsDue() {
         world.wake(2);
         world.ended(2, "crashed");

@@ -150,21 +150,6 @@ class RepeatedRequestTest {
     }
 
     @Test
-    void givenANodeThatWouldRestoreTwice_whenTheActorRestarts_thenTheRequestIsNotRepeated() {
-        Host older = new Host(ShardingKit.node(List.of(ShardedDatabases.ROLE)), ShardingKit.quorum()).alone();
-        try {
-            older.create("older");
-            CompletionStage<DatabaseReply> request = older.databases.restore("older", COPY);
-            older.restartActorAfter("older", DatabaseEvent.RestoreStarted.class);
-
-            assertTrue(assertInstanceOf(DatabaseReply.Unavailable.class, get(request))
-                    .interrupted());
-        } finally {
-            older.kit.shutdownTestKit();
-        }
-    }
-
-    @Test
     void givenARequest_whenItsNodeIsLostWithoutAnAnswer_thenAnotherNodeExecutesIt() {
         CompletableFuture<Boolean> reached = new CompletableFuture<>();
         CompletableFuture<Boolean> over = new CompletableFuture<>();

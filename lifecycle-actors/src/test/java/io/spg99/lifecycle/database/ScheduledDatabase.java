@@ -77,7 +77,6 @@ final class ScheduledDatabase {
                 new HistoryServices(
                                 bucket,
                                 0,
-                                Optional::empty,
                                 StorageLags.unbound(),
                                 group -> true,
                                 DeletionPolicy.FINAL,

@@ -29,10 +29,6 @@ final class ShardingKit {
     private ShardingKit() {}
 
     static ActorTestKit node() {
-        return node(List.of(ShardedDatabases.ROLE, ShardedDatabases.KNOWS_REPETITIONS));
-    }
-
-    static ActorTestKit node(List<String> roles) {
         return ActorTestKit.create(
                 "sharded",
                 ConfigFactory.parseString("""
@@ -47,7 +43,8 @@ final class ShardingKit {
                     pekko.cluster.sharding.retry-interval = 200ms
                     pekko.coordinated-shutdown.exit-jvm = off
                     """)
-                        .withValue("pekko.cluster.roles", ConfigValueFactory.fromIterable(roles))
+                        .withValue(
+                                "pekko.cluster.roles", ConfigValueFactory.fromIterable(List.of(ShardedDatabases.ROLE)))
                         .withFallback(PersistenceTestKitPlugin.getInstance().config())
                         .withFallback(PersistenceTestKitSnapshotPlugin.config())
                         .withFallback(ConfigFactory.load()));

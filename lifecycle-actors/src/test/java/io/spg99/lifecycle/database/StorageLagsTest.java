@@ -40,7 +40,7 @@ class StorageLagsTest {
     private final FakeHistories histories = new FakeHistories();
     private final MutableClock scrapeTime = new MutableClock();
     private final StorageLags lags = new StorageLags(scrapeTime, 8 * MIB, new DatabaseProblems());
-    private final World world = new World(KIT, historyServices(histories, 0, Optional::empty, lags));
+    private final World world = new World(KIT, historyServices(histories, 0, lags));
 
     StorageLagsTest() {
         lags.bindTo(meters);

@@ -176,16 +176,8 @@ final class World {
     final AtomicReference<CompletableFuture<?>> listeners =
             new AtomicReference<>(CompletableFuture.completedFuture(true));
 
-    final AtomicBoolean hasOlderNode = new AtomicBoolean();
-
-    final SchedulerServices scheduler = SchedulerServices.of(
-                    1,
-                    clientsWait::get,
-                    () -> hasOlderNode.get()
-                            ? CompletableFuture.failedStage(new IllegalStateException("an older node"))
-                            : CompletableFuture.completedStage(true),
-                    meters)
-            .withListeners(id -> listeners.get());
+    final SchedulerServices scheduler =
+            SchedulerServices.of(1, clientsWait::get, meters).withListeners(id -> listeners.get());
 
     final AtomicReference<DatabaseTimings> timings;
 

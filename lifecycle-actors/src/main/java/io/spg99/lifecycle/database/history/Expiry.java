@@ -53,7 +53,6 @@ public final class Expiry {
     private Instant trimPause = Instant.MIN;
 
     private Instant formerPause = Instant.MIN;
-    private Instant deletionPause = Instant.MIN;
 
     public Expiry(
             DatabaseContext actor,
@@ -72,25 +71,13 @@ public final class Expiry {
         return projection;
     }
 
-    /** Begins the deletion or the purge of the database if it is due. Returns the step if that has events to persist. */
+    /** Returns the step that begins the deletion or the purge of the database, if that is due. */
     Optional<Step.Go> deleteIfExpired(Existing database) {
         DeletionTime time = actor.deletionTime();
-        if (deletionDueAt(plan(database), time)
+        return plan(database)
+                .deletionDueAt(time)
                 .filter(due -> !due.isAfter(time.now()))
-                .isEmpty()) {
-            return Optional.empty();
-        }
-        Step.Go step = deletions.onDue(database);
-        if (!step.events().isEmpty()) {
-            return Optional.of(step);
-        }
-        deletionPause = actor.now().plus(actor.timings().errorPause());
-        step.then().accept(database);
-        return Optional.empty();
-    }
-
-    private Optional<Instant> deletionDueAt(HistoryPlan plan, DeletionTime time) {
-        return plan.deletionDueAt(time).map(due -> afterPause(due, deletionPause));
+                .map(due -> deletions.onDue(database));
     }
 
     private HistoryPlan plan(Existing database) {
@@ -123,7 +110,7 @@ public final class Expiry {
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
             trim(plan, time);
         }
-        Stream<Instant> expiries = Stream.of(deletionDueAt(plan, time), plan.firstPointExpiry(time), former, trim)
+        Stream<Instant> expiries = Stream.of(plan.deletionDueAt(time), plan.firstPointExpiry(time), former, trim)
                 .flatMap(Optional::stream);
         Stream.concat(expiries, new PointPlan(database).times(time))
                 .filter(due -> due.isAfter(now))

@@ -35,8 +35,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
     private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
     public void onLocate(Existing database, Database.Locate locate) {
-        Optional<HistoryReply> refusal = refusal(database)
-                .or(() -> actor.services().historyServices().whyNoSeals().get().map(HistoryReply.Conflict::new));
+        Optional<HistoryReply> refusal = refusal(database);
         if (refusal.isPresent()) {
             actor.answer(locate.replyTo(), refusal.get());
         } else if (isArchived(database, locate.moment())) {

@@ -24,7 +24,7 @@ final class JobTime {
     private static final Delay RETRIES = Delay.growing(Duration.ofSeconds(1), Duration.ofSeconds(10));
     private static final Duration RETRY_LIMIT = Duration.ofHours(1);
 
-    private record Entry(int generation, Optional<Instant> minute, boolean readable, boolean awaited) {}
+    private record Entry(int generation, Optional<Instant> minute, boolean readable) {}
 
     private record Write(Entry entry, CompletableFuture<Done> done) {}
 
@@ -49,8 +49,7 @@ final class JobTime {
         Entry entry = new Entry(
                 event.generation(),
                 event.report().next().map(time -> time.truncatedTo(ChronoUnit.MINUTES)),
-                event.report().problem().isEmpty(),
-                event.awaited());
+                event.report().problem().isEmpty());
         Write write = last.filter(
                         same -> same.entry().equals(entry) && !same.done().isCompletedExceptionally())
                 .orElseGet(() -> new Write(
@@ -74,15 +73,11 @@ final class JobTime {
         }
     }
 
-    /** A session waits for the report before it creates the extension, so that is where older nodes are kept out. */
     private CompletionStage<Done> write(Entry entry, long report) {
         DatabaseCatalog catalog = actor.services().catalog();
-        CompletionStage<?> allowed = entry.awaited()
-                ? actor.services().scheduler().requireFormat().get()
-                : CompletableFuture.completedStage(Done.getInstance());
-        return allowed.thenCompose(done -> entry.readable()
+        return entry.readable()
                 ? catalog.nextJob(actor.id(), entry.generation(), report, entry.minute())
-                : catalog.jobsUnreadable(actor.id(), entry.generation(), report));
+                : catalog.jobsUnreadable(actor.id(), entry.generation(), report);
     }
 
     /** Somebody else has marked the jobs as due in the catalog. */

@@ -8,7 +8,6 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
-import io.spg99.lifecycle.database.InternalMessage.DeletionReserved;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
@@ -17,10 +16,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseHidden;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseUndeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
-import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.slot.SlotsChild;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
-import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -31,7 +28,6 @@ import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.Plural;
-import io.spg99.storage.time.DeletionTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -145,49 +141,11 @@ public record Deletions(
 
     /** @param replyTo empty if the database has expired */
     private Step.Go delete(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
-        if (!policy().periodOf(database).isPositive()) {
-            return answered(removal.begin(reason(replyTo)), replyTo);
-        }
-        return Step.act(() -> actor.context()
-                .pipeToSelf(
-                        Outcome.attempt(() -> policy().reserve().apply(actor.id())),
-                        (keeps, failure) -> new DeletionReserved(replyTo, dropped, Outcome.of(keeps, failure))));
-    }
-
-    public Step.Go onReserved(Existing database, DeletionReserved reserved) {
-        Optional<ActorRef<DatabaseReply>> replyTo = reserved.replyTo();
-        if (replyTo.isEmpty() && !hasExpired(database)) {
-            return actor.ignoreStale(reserved);
-        }
-        return replyTo.flatMap(caller -> answerIfDecided(database, false, caller))
-                .orElseGet(() -> switch (reserved.keeps()) {
-                    case Outcome.Ok<Boolean> keeps ->
-                        answered(
-                                keeps.value()
-                                        ? hide(database, period(database, reserved.dropped(), replyTo), reason(replyTo))
-                                        : removal.begin(reason(replyTo)),
-                                replyTo);
-                    case Outcome.Failed<Boolean> failed ->
-                        Step.act(() -> replyTo.ifPresentOrElse(
-                                caller -> actor.answer(
-                                        caller,
-                                        new DatabaseReply.Unavailable(
-                                                "the catalog is unavailable, so nothing was deleted: try again")),
-                                () -> actor.log()
-                                        .warn(
-                                                "cannot delete an expired database, will retry: reason={}",
-                                                failed.reason())));
-                });
-    }
-
-    private boolean hasExpired(Existing database) {
-        DeletionTime time = actor.deletionTime();
-        return database.lifecycle() != Lifecycle.DELETING
-                && !database.isHidden()
-                && new HistoryPlan(database, database.measures())
-                        .deletionDueAt(time)
-                        .filter(due -> !due.isAfter(time.now()))
-                        .isPresent();
+        return answered(
+                policy().periodOf(database).isPositive()
+                        ? hide(database, period(database, dropped, replyTo), reason(replyTo))
+                        : removal.begin(reason(replyTo)),
+                replyTo);
     }
 
     private Step.Go hide(Existing database, Duration period, String reason) {

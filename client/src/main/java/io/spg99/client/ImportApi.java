@@ -53,16 +53,6 @@ final class ImportApi implements Platform {
     }
 
     @Override
-    public String create(String source) {
-        return create(source, Optional.empty());
-    }
-
-    @Override
-    public String create(String source, Optional<String> locale) {
-        return create(source, locale, Optional.empty());
-    }
-
-    @Override
     public int versionFor(Optional<Integer> sourceVersion) {
         PostgresVersions offered = offered();
         int major = chosenVersion(call).orElseGet(() -> offered.forSource(sourceVersion));

@@ -16,27 +16,18 @@ public interface Platform {
 
     Optional<Database> find();
 
-    /** Creates the database with the mark of an unfinished import, and returns its ID. */
-    String create(String source);
-
-    /** The same, with this setting {@code locale} unless the user has chosen one. */
-    default String create(String source, Optional<String> locale) {
-        return create(source);
-    }
-
-    /** The same, on the major version that {@link #versionFor} returns. */
-    default String create(String source, Optional<String> locale, Optional<Integer> sourceVersion) {
-        return create(source, locale);
-    }
+    /**
+     * Creates the database with the mark of an unfinished import, and returns its ID. It is on the major version that
+     * {@link #versionFor} returns, and has this setting {@code locale} unless the user has chosen one.
+     */
+    String create(String source, Optional<String> locale, Optional<Integer> sourceVersion);
 
     /**
      * Returns the major version of the new database.
      *
      * @throws TransferFailure if the user has chosen one that the platform lacks
      */
-    default int versionFor(Optional<Integer> sourceVersion) {
-        return PostgresVersions.BUNDLED;
-    }
+    int versionFor(Optional<Integer> sourceVersion);
 
     /** Deletes the database, and waits until it is gone. */
     void delete();
@@ -48,7 +39,7 @@ public interface Platform {
     Endpoint endpoint();
 
     /** Turns on the database's scheduled jobs, which are off during an import. It reports a failure, and throws none. */
-    default void turnOnJobs(Progress progress) {}
+    void turnOnJobs(Progress progress);
 
     /**
      * Fails if the database of this name now has another ID.

@@ -13,14 +13,10 @@ public interface Source extends AutoCloseable {
     List<Finding> check(TargetFacts facts);
 
     /** Returns the setting {@code locale} that sorts as the source does, if there is one. */
-    default Optional<String> locale() {
-        return Optional.empty();
-    }
+    Optional<String> locale();
 
     /** Returns the major version of the source's server, if it is known. */
-    default Optional<Integer> version() {
-        return Optional.empty();
-    }
+    Optional<Integer> version();
 
     /** Starts the work that needs no target, and returns at once. */
     default void prepare(Progress progress) {}

@@ -21,8 +21,6 @@ import java.util.stream.Stream;
  */
 public record StockOptions(Map<String, String> environment, List<String> parameters, Optional<Path> sockets) {
 
-    static final StockOptions NONE = new StockOptions(Map.of(), List.of(), Optional.empty());
-
     /** The postgres image sorts by en_US.utf8. It always has a password, so only a start with one replaces it. */
     private static final String STOCK_LOCALE = "en-US";
 

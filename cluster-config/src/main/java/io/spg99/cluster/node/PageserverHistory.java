@@ -62,7 +62,7 @@ record PageserverHistory(
         if (sealed.isEmpty()) {
             // The first deletion may have listed the timeline's objects before the seal stored its own.
             deletion.delete(request.timeline());
-            throw new SealRefusedException("the new timeline was deleted while it was being made", false);
+            throw new SealRefusedException("the new timeline was deleted while it was being made");
         }
         return sealed.get();
     }

@@ -51,26 +51,17 @@ public final class RecoveryWatch {
 
     private RecoveryWatch() {}
 
-    /**
-     * @param bucket empty on a node without object storage
-     * @param onSuperseded must not block
-     * @param onRead is called after each request that has worked, which saves health a request of its own
-     */
-    public static Behavior<Message> create(
-            Optional<SystemTimeline> bucket,
-            Duration interval,
-            Executor blocking,
-            Runnable onSuperseded,
-            Runnable onRead) {
-        return fencing(newFence(), bucket, interval, blocking, onSuperseded, onRead);
-    }
-
     /** Returns a fence for the Safekeepers of one node, which stays open only if it is given to {@link #fencing}. */
     public static CommitFence newFence() {
         return new CommitFence(Recoveries.WATCH_VALIDITY);
     }
 
-    /** Like {@link #create}, and renews the fence until the platform is recovered. */
+    /**
+     * @param fence is renewed until the platform is recovered
+     * @param bucket empty on a node without object storage
+     * @param onSuperseded must not block
+     * @param onRead is called after each request that has worked, which saves health a request of its own
+     */
     public static Behavior<Message> fencing(
             CommitFence fence,
             Optional<SystemTimeline> bucket,

@@ -109,11 +109,6 @@ public final class SystemTimeline implements Recoveries {
         this.id = id;
     }
 
-    /** @param masterKey distinguishes platforms that share a bucket */
-    public static TimelineId id(byte[] masterKey) {
-        return DerivedId.ofPlatform(masterKey);
-    }
-
     /** Returns the id of the first timeline. It names the platform, also after a recovery. */
     public TimelineId id() {
         return id;

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,7 +76,7 @@ class LostKeysTest {
                         new DevPlatform.Options(
                                 data, 0, 0, DevPlatform.Safekeepers.INSIDE, 0, "5m", ConfigFactory.empty(), false),
                         FirstDatabase.demo(Optional.empty()),
-                        StockOptions.NONE,
+                        new StockOptions(Map.of(), List.of(), Optional.empty()),
                         said::add)
                 .stop();
     }

@@ -58,7 +58,8 @@ class StockOptionsTest {
     @Test
     void aReplacementOfThePostgresImageSortsLikeIt_andAnotherPlatformKeepsItsDefault() {
         assertEquals(Optional.of("en-US"), with("POSTGRES_DB", "app").checkFirstStart(said::add));
-        assertEquals(Optional.empty(), StockOptions.NONE.checkFirstStart(said::add));
+        assertEquals(
+                Optional.empty(), new StockOptions(Map.of(), List.of(), Optional.empty()).checkFirstStart(said::add));
     }
 
     @Test

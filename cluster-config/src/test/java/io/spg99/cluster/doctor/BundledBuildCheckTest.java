@@ -31,7 +31,7 @@ class BundledBuildCheckTest {
         Path file = Files.writeString(
                 directory.resolve("node.conf"),
                 "spg99.node { roles = [%s], data = \"%s\" }".formatted(role, directory.resolve("data")));
-        return new BundledBuildCheck(DoctorTarget.ofNode(file), BuildDirectories.NONE);
+        return new BundledBuildCheck(DoctorTarget.ofNode(file), new BuildDirectories(List.of()));
     }
 
     /** Each page has five databases. */

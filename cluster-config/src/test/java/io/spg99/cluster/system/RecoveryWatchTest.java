@@ -57,8 +57,13 @@ class RecoveryWatchTest {
     private CompletableFuture<Void> watch(ActorTestKit node, Optional<SystemTimeline> bucket) {
         CompletableFuture<Void> superseded = new CompletableFuture<>();
         Cluster.get(node.system()).manager().tell(Join.create(compute.system().address()));
-        node.spawn(RecoveryWatch.create(
-                bucket, Duration.ofMillis(10), ForkJoinPool.commonPool(), () -> superseded.complete(null), () -> {}));
+        node.spawn(RecoveryWatch.fencing(
+                RecoveryWatch.newFence(),
+                bucket,
+                Duration.ofMillis(10),
+                ForkJoinPool.commonPool(),
+                () -> superseded.complete(null),
+                () -> {}));
         return superseded;
     }
 

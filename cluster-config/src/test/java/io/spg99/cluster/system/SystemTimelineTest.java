@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.rotation.DerivedId;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -38,7 +39,7 @@ class SystemTimelineTest {
 
     @BeforeEach
     void open() throws IOException {
-        timeline = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(KEY));
+        timeline = systemTimeline(new LocalObjectStore(directory), DerivedId.ofPlatform(KEY));
     }
 
     private Base make(TimelineId id) {
@@ -49,7 +50,7 @@ class SystemTimelineTest {
     @Test
     void givenABeginning_whenAnybodyAsks_thenItIsTheOneThatWasDecidedFirst() throws IOException {
         Base first = timeline.base(this::make);
-        Base again = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(KEY))
+        Base again = systemTimeline(new LocalObjectStore(directory), DerivedId.ofPlatform(KEY))
                 .base(this::make);
         assertEquals(1, again.timeline().systemIdentifier());
         assertEquals(first.timeline().start(), again.timeline().start());
@@ -61,7 +62,7 @@ class SystemTimelineTest {
     void givenTwoPlatformsInOneBucket_thenEachHasItsOwn() throws IOException {
         timeline.base(this::make);
         timeline.setCreated();
-        SystemTimeline other = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
+        SystemTimeline other = systemTimeline(new LocalObjectStore(directory), DerivedId.ofPlatform(new byte[] {9}));
         assertNotEquals(timeline.id(), other.id());
         assertEquals(2, other.base(this::make).timeline().systemIdentifier());
         assertFalse(other.isCreated());
@@ -72,7 +73,7 @@ class SystemTimelineTest {
     void givenABucketThatIsNotShared_thenOnlyItsFirstPlatformBegins() throws IOException {
         Config notShared = ConfigFactory.parseString("spg99.object-storage.shared = false");
         timeline.configuredBy(notShared).base(this::make);
-        SystemTimeline other = systemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
+        SystemTimeline other = systemTimeline(new LocalObjectStore(directory), DerivedId.ofPlatform(new byte[] {9}));
 
         assertThrows(IOException.class, () -> other.configuredBy(notShared).base(this::make));
         assertTrue(other.configuredBy(notShared).mismatch().orElseThrow().contains("already has another platform"));

@@ -82,21 +82,6 @@ public class ComputeNode implements AutoCloseable {
             WalProvider wal,
             Executor blocking,
             Clock clock,
-            ComputeSettings settings)
-            throws IOException {
-        this(binaries, user, images, run, tls, wal, blocking, clock, settings, Confinement.DEFAULT);
-    }
-
-    /** Like the other constructor, with the operator's settings for confinement. */
-    public ComputeNode(
-            PostgresBinaries binaries,
-            OsUser user,
-            StartFiles images,
-            Path run,
-            TlsIdentity tls,
-            WalProvider wal,
-            Executor blocking,
-            Clock clock,
             ComputeSettings settings,
             Confinement confinement)
             throws IOException {

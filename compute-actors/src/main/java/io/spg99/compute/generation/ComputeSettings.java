@@ -48,15 +48,6 @@ public record ComputeSettings(
         return listenHost.equals("::") || listenHost.equals("[::]") ? "*" : listenHost;
     }
 
-    public static ComputeSettings defaults() {
-        return withSpare(Profile.L1);
-    }
-
-    /** On the loopback address. */
-    public static ComputeSettings withSpare(Profile spare) {
-        return at("127.0.0.1", "127.0.0.1", spare);
-    }
-
     public static ComputeSettings at(String listenHost, String publicHost, Profile spare) {
         return new ComputeSettings(
                 listenHost,

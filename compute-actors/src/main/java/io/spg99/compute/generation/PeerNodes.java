@@ -12,9 +12,6 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 public interface PeerNodes {
 
-    /** For a node that knows nothing about the others. */
-    PeerNodes UNKNOWN = new PeerNodes() {};
-
     default boolean takesGenerationsHere() {
         return true;
     }

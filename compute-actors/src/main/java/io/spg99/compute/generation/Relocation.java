@@ -8,8 +8,6 @@ import org.apache.pekko.actor.typed.Behavior;
 /** Port: what a Database actor asks about the nodes on which its generations run, or could run. */
 public interface Relocation {
 
-    Relocation NONE = new Relocation() {};
-
     /** Returns a stand-in for a candidate that an earlier Database actor has left behind, if a node still runs it. */
     default Optional<Behavior<GenerationCommand>> adopt(
             String databaseId, int generation, ActorRef<GenerationEvent> owner) {

@@ -152,10 +152,10 @@ public final class ReplicaServer {
         return follower.replayedWhileRefusing();
     }
 
-    /** Lets a full node ask for this server's memory, unless {@code lastUsed} is empty. */
-    public void offerMemory(Optional<Instant> lastUsed, Relief relief) {
+    /** Lets a full node ask for this server's memory, once {@link #lastUsed} has got a time. */
+    public void offerMemory(Relief relief) {
         charge.serves(relief);
-        lastUsed(lastUsed);
+        lastUsed(Optional.empty());
     }
 
     /** Changes the time of an offer. */

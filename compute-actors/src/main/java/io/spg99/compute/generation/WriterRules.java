@@ -54,11 +54,6 @@ public final class WriterRules implements OwnerRules {
     }
 
     @Override
-    public OwnerRules.Server open(String name, String image, String profile) throws IOException {
-        return open(name, image, profile, List.of());
-    }
-
-    @Override
     public OwnerRules.Server open(String name, String image, String profile, List<String> chosen) throws IOException {
         return new Limited(
                 name,

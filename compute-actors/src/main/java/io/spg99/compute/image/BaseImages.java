@@ -293,7 +293,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     }
 
     @Override
-    public Chosen choose(String image, TimelineBase base, int generation, long cacheLimit) {
+    public Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit) {
         return new Chosen() {
             @Override
             public Lsn end() {

@@ -78,11 +78,6 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
-    public Chosen choose(String image, TimelineBase base, int generation, long cacheLimit) throws IOException {
-        return choose(image, base, generation, generation - 1, cacheLimit);
-    }
-
-    @Override
     public Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit)
             throws IOException {
         PageSource.Start start = pages.start(base.timeline(), previous, indexes);

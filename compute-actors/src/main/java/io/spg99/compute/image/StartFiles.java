@@ -38,19 +38,10 @@ public interface StartFiles {
      * The newest complete state of a timeline (all there is in object storage is in every later generation's history). Blocks.
      *
      * @param image      key of the timeline's base image
+     * @param previous   no generation between this one and {@code generation} was started
      * @param cacheLimit bytes of what is read through that may be local before something is given back
      */
-    Chosen choose(String image, TimelineBase base, int generation, long cacheLimit) throws IOException;
-
-    /**
-     * Does the same, and can be quicker.
-     *
-     * @param previous no generation between this one and {@code generation} was started
-     */
-    default Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit)
-            throws IOException {
-        return choose(image, base, generation, cacheLimit);
-    }
+    Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit) throws IOException;
 
     /** Finds and holds the newest snapshot for a replica of the running {@code generation}. Blocks. */
     default ReplicaSnapshot chooseForReplica(
@@ -167,9 +158,7 @@ public interface StartFiles {
     void remove(Path directory) throws IOException;
 
     /** The node's PostgreSQL builds; empty if it has only the standard one. */
-    default Optional<PostgresBuilds> builds() {
-        return Optional.empty();
-    }
+    Optional<PostgresBuilds> builds();
 
     /**
      * Returns the programs for a timeline on this image, or empty if it runs on the node's standard build.

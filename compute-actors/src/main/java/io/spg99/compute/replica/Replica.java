@@ -161,7 +161,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
 
     private Behavior<Command> onStarted(WriterAddress started) {
         address = Optional.of(started);
-        server.offerMemory(Optional.empty(), () -> begin.owner().tell(new ReplicaEvent.SleepWanted(begin.id())));
+        server.offerMemory(() -> begin.owner().tell(new ReplicaEvent.SleepWanted(begin.id())));
         timers.startTimerWithFixedDelay(Poll.INSTANCE, POLL_INTERVAL);
         return onPoll();
     }

@@ -24,8 +24,6 @@ public record SourcePolicy(
 
     public static final String SETTING = "spg99.compute.subscription-sources";
 
-    public static final SourcePolicy NONE = none(Purpose.SUBSCRIPTION);
-
     private static final int DEFAULT_PORT = 5432;
     private static final int MAX_HOSTS = 8;
     private static final int MAX_ADDRESSES_PER_HOST = 3;

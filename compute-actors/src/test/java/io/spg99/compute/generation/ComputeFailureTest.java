@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.compute.testing.TestSafekeeper;
+import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
@@ -157,7 +158,7 @@ class ComputeFailureTest {
     @Test
     void givenNoQuorum_whenStopped_thenItEndsAtTheDeadlineAndSaysSo() throws Exception {
         TestDatabase database = new TestDatabase(KIT);
-        ComputeSettings d = ComputeSettings.defaults();
+        ComputeSettings d = GenerationFixtures.computeSettings();
         database.settings = new ComputeSettings(
                 d.listenHost(),
                 d.publicHost(),
@@ -205,7 +206,7 @@ class ComputeFailureTest {
     @Test
     void givenFirstConfiguration_whenNoSafekeeperFollows_thenDeadlineEndsItWithAHint() throws Exception {
         TestDatabase database = new TestDatabase(KIT);
-        ComputeSettings d = ComputeSettings.defaults();
+        ComputeSettings d = GenerationFixtures.computeSettings();
         database.settings = new ComputeSettings(
                 d.listenHost(),
                 d.publicHost(),
@@ -356,7 +357,8 @@ class ComputeFailureTest {
                             database.wal,
                             Executors.newVirtualThreadPerTaskExecutor(),
                             Clock.systemUTC(),
-                            database.settings) {
+                            database.settings,
+                            Confinement.DEFAULT) {
                         @Override
                         int freePort() throws IOException {
                             return first.getAndSet(false) ? taken.getLocalPort() : super.freePort();

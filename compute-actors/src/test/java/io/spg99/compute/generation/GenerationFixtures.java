@@ -45,4 +45,8 @@ public final class GenerationFixtures {
                 false,
                 false);
     }
+
+    public static ComputeSettings computeSettings() {
+        return ComputeSettings.at("127.0.0.1", "127.0.0.1", Profile.L1);
+    }
 }

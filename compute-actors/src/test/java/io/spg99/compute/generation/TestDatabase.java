@@ -8,6 +8,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.compute.testing.TestSafekeeper;
+import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -55,7 +56,7 @@ final class TestDatabase {
     WalProvider wal;
     TlsIdentity identity = platform.compute();
     TlsIdentity safekeeperIdentity = platform.safekeeper();
-    ComputeSettings settings = ComputeSettings.defaults();
+    ComputeSettings settings = GenerationFixtures.computeSettings();
     Profile profile = Profile.L1;
     boolean logical;
     Optional<Instant> wantedSince = Optional.empty();
@@ -229,7 +230,8 @@ final class TestDatabase {
                 wal,
                 Executors.newVirtualThreadPerTaskExecutor(),
                 Clock.systemUTC(),
-                settings);
+                settings,
+                Confinement.DEFAULT);
         kit.system().getWhenTerminated().thenRun(node::close);
         return node;
     }

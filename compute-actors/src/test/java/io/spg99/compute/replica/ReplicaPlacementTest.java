@@ -92,7 +92,7 @@ class ReplicaPlacementTest {
                 WRITER.node(), "a", SECOND.node(), "a", THIRD.node(), "b", fourth.node(), "b", fifth.node(), "c");
         ReplicaPlacement zoned = new ReplicaPlacement(
                 SECOND.node(),
-                PeerNodes.UNKNOWN,
+                new PeerNodes() {},
                 writer -> Optional.of(WRITER.node()),
                 node -> Optional.ofNullable(zones.get(node)));
 

@@ -51,7 +51,9 @@ class SourcePolicyTest {
         SourcePolicy all = new SourcePolicy(Purpose.SUBSCRIPTION, address -> true, address -> false);
         assertThrows(SourcePolicy.Refused.class, () -> all.resolve("0.0.0.0", "", ""));
         assertThrows(SourcePolicy.Refused.class, () -> all.resolve("::", "", ""));
-        assertThrows(SourcePolicy.Refused.class, () -> SourcePolicy.NONE.resolve("127.0.0.1", "", ""));
+        assertThrows(
+                SourcePolicy.Refused.class,
+                () -> SourcePolicy.none(SourcePolicy.Purpose.SUBSCRIPTION).resolve("127.0.0.1", "", ""));
     }
 
     @Test

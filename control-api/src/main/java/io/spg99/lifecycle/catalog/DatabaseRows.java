@@ -403,11 +403,6 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     @Override
-    public CompletionStage<Done> project(DatabaseView view, long sequence) {
-        return project(view, sequence, OperationReport.NONE);
-    }
-
-    @Override
     public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
         sql.noteOwner(view.id(), view.tenant());
         Projection projection = new Projection(view, sequence, operations);

@@ -92,13 +92,10 @@ public final class EventRows {
         return sql.one(select, NUMBER, since, ClusterClock.now().plus(ClusterClock.TOLERANCE));
     }
 
-    /** Returns why the last database with this name or id was deleted, if that happened within the last hour. */
-    public CompletionStage<Optional<String>> lastDeletion(String tenantId, String database, boolean mayBeName) {
-        return sql.ofTenant(tenantId)
-                .first("SELECT body ->> 'reason'" + LAST_DELETION, TEXT, tenantId, database, mayBeName);
-    }
-
-    /** Like {@link #lastDeletion}, but only for a branch whose creation has failed. Its record has the branch's ID. */
+    /**
+     * Returns why the creation of the last branch with this name or ID has failed, if it was deleted within the last
+     * hour. The record of that creation has the branch's ID.
+     */
     public CompletionStage<Optional<String>> failedBranch(String tenantId, String database, boolean mayBeName) {
         String error =
                 "SELECT (SELECT error FROM catalog.operation o WHERE o.id = body ->> 'database_id' AND state = 'failed')";

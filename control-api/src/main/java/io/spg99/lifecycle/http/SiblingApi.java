@@ -18,11 +18,7 @@ record SiblingApi(DatabaseOperations operations, StatementLog log) implements Te
     /** Answers the statements of all nodes until the actor system ends. */
     void serve(ActorSystem<?> system, ApiServices services) {
         SiblingStatements statements = new SiblingStatements(new SiblingContext(
-                services.catalog(),
-                services.databases(),
-                this,
-                () -> services.nodes().all().size() == 1,
-                system.settings().config().getBoolean(SiblingContext.SETTING)));
+                services.catalog(), this, system.settings().config().getBoolean(SiblingContext.SETTING)));
         system.systemActorOf(SiblingServer.create(statements::answer), "siblings-" + UUID.randomUUID(), Props.empty());
     }
 

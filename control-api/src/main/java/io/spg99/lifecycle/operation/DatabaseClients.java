@@ -3,24 +3,10 @@ package io.spg99.lifecycle.operation;
 import io.spg99.gateway.client.ConnectedClient;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Port: the clients that a database has at all Gateways. Both methods fail if a Gateway does not answer. */
 public interface DatabaseClients {
-
-    /** Stands in where no Gateway can be asked. */
-    DatabaseClients UNKNOWN = new DatabaseClients() {
-        @Override
-        public CompletionStage<List<ConnectedClient>> of(DatabaseSpec database) {
-            return CompletableFuture.failedStage(unanswered());
-        }
-
-        @Override
-        public CompletionStage<Void> end(ConnectedClient client) {
-            return CompletableFuture.failedStage(unanswered());
-        }
-    };
 
     CompletionStage<List<ConnectedClient>> of(DatabaseSpec database);
 

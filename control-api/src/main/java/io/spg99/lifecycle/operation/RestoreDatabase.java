@@ -60,7 +60,7 @@ record RestoreDatabase(OperationServices services) {
         return services.sources().locate(action, from, moment, field).thenCompose(source -> {
             Copy copy = copyOf.apply(source);
             return Checks.requireInCatalog(action, services.catalog(), target.row())
-                    .thenCompose(complete -> services.histories().restore(target.id(), copy))
+                    .thenCompose(complete -> services.histories().restore(target.id(), copy, List.of()))
                     .thenCompose(services::applied)
                     .thenApply(applied -> applied.from(Sources.shown(source, moment)));
         });

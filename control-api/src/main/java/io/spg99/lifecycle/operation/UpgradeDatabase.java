@@ -90,8 +90,8 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                         .thenCompose(accepted -> services.histories()
                                 .restore(
                                         check.found().id(),
-                                        new Copy(source, true, report.postgresBuild())
-                                                .withMaxPause(request.maxPause()))))
+                                        new Copy(source, true, report.postgresBuild()).withMaxPause(request.maxPause()),
+                                        List.of())))
                 .thenCompose(services::applied)
                 .thenApply(applied -> applied.losing(tables));
     }

@@ -440,7 +440,7 @@ class CatalogTest {
                                 false)),
                 with.databases());
         Tunables session = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.SESSION);
-        get(catalog.databases().project(view(spec.with(session), "stopped"), 2));
+        get(catalog.databases().project(view(spec.with(session), "stopped"), 2, OperationReport.NONE));
         Credentials rotated = get(catalog.tenants().rotate(made.tenant().id())).orElseThrow();
         assertNotEquals(made.credentials().password(), rotated.password());
         TenantDirectory.Tenant after =
@@ -479,8 +479,8 @@ class CatalogTest {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");
         get(addDatabase(catalog.databases(), spec));
-        get(catalog.databases().project(view(spec, "booting"), 5));
-        get(catalog.databases().project(view(spec, "stopped"), 3));
+        get(catalog.databases().project(view(spec, "booting"), 5, OperationReport.NONE));
+        get(catalog.databases().project(view(spec, "stopped"), 3, OperationReport.NONE));
         DatabaseRow row = get(catalog.databases().find(tenant.id(), "app")).orElseThrow();
         assertEquals("booting", row.state());
         assertEquals(spec, row.spec());
@@ -499,7 +499,7 @@ class CatalogTest {
         List<CompletionStage<Done>> written = new ArrayList<>();
         for (DatabaseSpec spec : specs) {
             String state = spec.name().equals("db7") ? "no text \0 of PostgreSQL" : "booting";
-            written.add(catalog.databases().project(view(spec, state), 5));
+            written.add(catalog.databases().project(view(spec, state), 5, OperationReport.NONE));
         }
         for (int i = 0; i < specs.size(); i++) {
             CompletionStage<Done> one = written.get(i);
@@ -529,7 +529,7 @@ class CatalogTest {
         for (int i = 0; i < 5; i++) {
             DatabaseSpec spec = spec(tenant, "app" + i);
             get(addDatabase(catalog.databases(), spec));
-            get(catalog.databases().project(view(spec, i < 3 ? "stopped" : "ready"), 1));
+            get(catalog.databases().project(view(spec, i < 3 ? "stopped" : "ready"), 1, OperationReport.NONE));
         }
         assertInstanceOf(CatalogConflict.class, failure(addDatabase(catalog.databases(), spec(tenant, "app1"))));
         get(addDatabase(catalog.databases(), spec(other, "app1")));
@@ -918,7 +918,6 @@ class CatalogTest {
             assertEquals(expected, get(catalog.events().failedBranch(tenant.id(), "preview", true)));
             assertEquals(expected, get(catalog.events().failedBranch(tenant.id(), id, false)));
             assertEquals(Optional.empty(), get(catalog.events().failedBranch(tenant.id(), "preview", false)));
-            assertEquals(Optional.of("why"), get(catalog.events().lastDeletion(tenant.id(), "preview", true)));
         }
     }
 
@@ -943,7 +942,7 @@ class CatalogTest {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");
         get(addDatabase(catalog.databases(), spec));
-        get(catalog.databases().project(view(spec, "stopped"), 1));
+        get(catalog.databases().project(view(spec, "stopped"), 1, OperationReport.NONE));
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
             statement.execute("""
@@ -1070,7 +1069,7 @@ class CatalogTest {
         for (String name : List.of("overdue", "due", "tomorrow", "unchanged")) {
             DatabaseSpec spec = spec(tenant, name);
             get(addDatabase(catalog.databases(), spec));
-            get(catalog.databases().project(view(spec, "stopped"), 1));
+            get(catalog.databases().project(view(spec, "stopped"), 1, OperationReport.NONE));
         }
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
@@ -1099,12 +1098,12 @@ class CatalogTest {
         for (String state : List.of("creating", "stopped", "ready", "deleting", "error")) {
             DatabaseSpec spec = spec(tenant, state);
             get(addDatabase(catalog.databases(), spec));
-            get(catalog.databases().project(view(spec, state), 1));
+            get(catalog.databases().project(view(spec, state), 1, OperationReport.NONE));
         }
         Tenant going = get(catalog.tenants().create("going")).tenant();
         DatabaseSpec last = spec(going, "last");
         get(addDatabase(catalog.databases(), last));
-        get(catalog.databases().project(view(last, "stopped"), 1));
+        get(catalog.databases().project(view(last, "stopped"), 1, OperationReport.NONE));
         get(catalog.tenants().delete(going.id(), true));
         List<String> calls = new ArrayList<>();
         Databases nobodyThere = (Databases) Proxy.newProxyInstance(

@@ -13,6 +13,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
@@ -87,7 +88,7 @@ class ManyDatabasesTest {
         large = get(catalog.tenants().create("large")).tenant();
         app = spec(large, "app");
         get(addDatabase(catalog.databases(), app));
-        get(catalog.databases().project(DatabaseView.of(app, "stopped", Instant.now()), 1));
+        get(catalog.databases().project(DatabaseView.of(app, "stopped", Instant.now()), 1, OperationReport.NONE));
         run("UPDATE catalog.database SET view = view || '{\"postgres_build\": \"bundled\"}'");
         run("""
                 INSERT INTO catalog.tenant (id, account_id, name, pg_user, sealed_password, verifier, created_at)
@@ -164,9 +165,14 @@ class ManyDatabasesTest {
         work.put(
                 "wake and sleep",
                 () -> databases
-                        .project(DatabaseView.of(app, "ready", Instant.now()), sequence.incrementAndGet())
+                        .project(
+                                DatabaseView.of(app, "ready", Instant.now()),
+                                sequence.incrementAndGet(),
+                                OperationReport.NONE)
                         .thenCompose(done -> databases.project(
-                                DatabaseView.of(app, "stopped", Instant.now()), sequence.incrementAndGet())));
+                                DatabaseView.of(app, "stopped", Instant.now()),
+                                sequence.incrementAndGet(),
+                                OperationReport.NONE)));
         work.put("create and purge", () -> {
             DatabaseSpec spec = spec(large, "brief");
             return addDatabase(databases, spec).thenCompose(done -> databases.remove(spec.databaseId()));

@@ -16,6 +16,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.operation.KeptLimit;
 import java.security.SecureRandom;
@@ -238,7 +239,7 @@ class DeletedDatabasesTest {
                 .getFirst();
 
         get(CATALOG.deleted().undelete(hidden, hidden.spec().withName("store")));
-        get(CATALOG.databases().project(hidden.shown(), 1));
+        get(CATALOG.databases().project(hidden.shown(), 1, OperationReport.NONE));
         get(new Reconciler(CATALOG, ACTORS).run());
 
         assertEquals("stopped", send(200, "GET", "/v2/tenants/late/dbs/store").text("state"));
@@ -329,7 +330,10 @@ class DeletedDatabasesTest {
         ObjectNode view =
                 (ObjectNode) Json.MAPPER.valueToTree(((DatabaseReply.Accepted) get(ACTORS.delete(id, true))).view());
         get(CATALOG.databases()
-                .project(Json.MAPPER.convertValue(view.put("storage_bytes", 2_000_000), DatabaseView.class), 1));
+                .project(
+                        Json.MAPPER.convertValue(view.put("storage_bytes", 2_000_000), DatabaseView.class),
+                        1,
+                        OperationReport.NONE));
 
         try (TestApi limited = TestApi.serve(SERVICES, ROOT, TestApi.SETTINGS, KeptLimit.SETTING + " = 1MB")) {
             assertRefused(409, limited, "PUT", dbs + "/next", "{}", "take 2 MB, and the limit is 1MB");

@@ -201,7 +201,7 @@ final class FakeDatabases implements Databases, Histories {
     }
 
     @Override
-    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
+    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
         restored.put(databaseId, from);
         return to(databaseId, "stopped");
     }

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.OperationReport;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ class LoadFieldsTest {
         DatabaseSpec spec = create(tenant, name);
         SERVICES.catalog()
                 .databases()
-                .project(DatabaseView.of(spec, "ready", Instant.now()), 2)
+                .project(DatabaseView.of(spec, "ready", Instant.now()), 2, OperationReport.NONE)
                 .toCompletableFuture()
                 .join();
         return spec.databaseId();

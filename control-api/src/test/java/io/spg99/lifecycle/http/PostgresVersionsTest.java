@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.gateway.client.ConnectedClient;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.group.Placement;
+import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.DatabaseClients;
 import io.spg99.lifecycle.operation.DatabaseOperations;
@@ -70,7 +72,7 @@ class PostgresVersionsTest {
                 TestApi.SETTINGS::initialValue,
                 KeptLimit.from(ConfigFactory.defaultReference()),
                 requestTimeout,
-                DatabaseClients.UNKNOWN,
+                new SilentGateways(),
                 new PostgresVersions(PostgresMajor.V18, NODES::builds, List.of())));
     }
 
@@ -306,5 +308,17 @@ class PostgresVersionsTest {
     private static Caller root() {
         return new Caller.Key(
                 get(SERVICES.catalog().apiKeys().find(ROOT)).orElseThrow(), Optional.empty(), new CountingAudit());
+    }
+
+    private static final class SilentGateways implements DatabaseClients {
+        @Override
+        public CompletionStage<List<ConnectedClient>> of(DatabaseSpec database) {
+            return CompletableFuture.failedStage(DatabaseClients.unanswered());
+        }
+
+        @Override
+        public CompletionStage<Void> end(ConnectedClient client) {
+            return CompletableFuture.failedStage(DatabaseClients.unanswered());
+        }
     }
 }

@@ -48,8 +48,7 @@ class SiblingApiTest {
     private SiblingAnswer answer(SiblingRequest request, boolean enabled, boolean repeated) {
         SiblingApi shared = new SiblingApi(
                 api.operations(services), new CatalogRequestServices(api.kit().system(), services).statements());
-        return new SiblingStatements(
-                        new SiblingContext(services.catalog(), services.databases(), shared, () -> true, enabled))
+        return new SiblingStatements(new SiblingContext(services.catalog(), shared, enabled))
                 .answer(request, repeated)
                 .toCompletableFuture()
                 .join();

@@ -8,7 +8,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Secrets;
-import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import java.security.SecureRandom;
@@ -62,9 +61,10 @@ final class TestServices {
                     RANDOM,
                     clock);
             catalog.apiKeys().ensure("bootstrap", key).toCompletableFuture().join();
+            FakeDatabases databases = new FakeDatabases();
             return new ApiServices(
                     catalog,
-                    new FakeDatabases(),
+                    databases,
                     new Secrets(RANDOM),
                     health,
                     new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
@@ -74,7 +74,7 @@ final class TestServices {
                     new FakeNodes(),
                     Meter.NONE,
                     Optional.empty(),
-                    new FakeDatabases() instanceof Histories own ? own : NoHistories.INSTANCE,
+                    databases,
                     Optional.empty(),
                     Optional.empty());
         } catch (SQLException e) {

@@ -418,7 +418,7 @@ final class ClientRequests {
             return Outcome.DONE;
         }
         tracker.parse(name, scanner.verdict());
-        statements.parse(name, nameEnd, scanner.effects(), scanner.verdict(), parsing);
+        statements.parse(name, nameEnd, scanner.effects(), parsing);
         return Outcome.DONE;
     }
 

@@ -10,7 +10,6 @@ import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Effects;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.ResponseQueue;
-import io.spg99.gateway.wire.Statement;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -179,8 +178,7 @@ final class PreparedStatements {
 
     /** Forwards the start of a Parse that is too large to keep. Its statement cannot move to another connection. */
     void parseLarge(String name, int nameEnd) {
-        forwardParse(
-                name, nameEnd, new ClientStatement(cache.uncarried(Effects.OPAQUE, Statement.COMMIT), name.isEmpty()));
+        forwardParse(name, nameEnd, new ClientStatement(cache.uncarried(Effects.OPAQUE), name.isEmpty()));
     }
 
     /** Whether the session may have one more named statement. Pinning would not help: it needs the name anyway. */
@@ -197,26 +195,26 @@ final class PreparedStatements {
     }
 
     /** @param parsing the settings that the meaning of the text depends on; empty if they are not known now */
-    void parse(String name, int nameEnd, int effects, Statement verdict, Optional<String> parsing) {
+    void parse(String name, int nameEnd, int effects, Optional<String> parsing) {
         int from = message.after(nameEnd);
         int bytes = message.end() - from;
         ServerStatement statement;
         if (name.isEmpty()) {
-            statement = unnamedStatement(message.copyFrom(from), effects, verdict);
+            statement = unnamedStatement(message.copyFrom(from), effects);
         } else {
             // Roles share no statement, because its name on the server would show what another role has prepared.
             Optional<String> conditions = parsing.map(settings -> role + '\0' + settings);
             statement = names.hasRoomForText(bytes)
-                    ? cache.acquire(message.copyFrom(from), conditions, effects, verdict)
-                    : cache.uncarried(effects, verdict);
+                    ? cache.acquire(message.copyFrom(from), conditions, effects)
+                    : cache.uncarried(effects);
         }
         forwardParse(name, nameEnd, new ClientStatement(statement, name.isEmpty()));
     }
 
-    private ServerStatement unnamedStatement(byte[] body, int effects, Statement verdict) {
+    private ServerStatement unnamedStatement(byte[] body, int effects) {
         return body.length <= MAX_UNNAMED_BYTES && memory.resize(SessionMemory.Use.UNNAMED_STATEMENT, body.length)
-                ? cache.unnamed(body, effects, verdict)
-                : cache.uncarried(effects, verdict);
+                ? cache.unnamed(body, effects)
+                : cache.uncarried(effects);
     }
 
     /** A text that the connection already has is prepared again, so that it is resolved against the current schema. */
@@ -428,7 +426,7 @@ final class PreparedStatements {
         ByteBuf parse = message.allocate(body.length + 16);
         ClientMessages.parse(parse, UNNAMED, body);
         message.replace(parse);
-        ClientStatement statement = new ClientStatement(unnamedStatement(body, 0, Statement.OTHER), true);
+        ClientStatement statement = new ClientStatement(unnamedStatement(body, 0), true);
         ServerConnection server = message.server();
         replaceUnnamed(statement);
         server.rememberUnnamed(statement);

@@ -1,6 +1,5 @@
 package io.spg99.gateway.session;
 
-import io.spg99.gateway.wire.Statement;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,6 @@ public final class ServerStatement {
     private final boolean carried;
 
     private final int effects;
-    private final Statement verdict;
     int references;
     /** How often clients have sent a Parse of this text. */
     long parses;
@@ -35,12 +33,11 @@ public final class ServerStatement {
     StatementCache.@Nullable Key key;
 
     /** @param body null if it is not kept */
-    ServerStatement(long id, byte @Nullable [] body, int effects, Statement verdict) {
+    ServerStatement(long id, byte @Nullable [] body, int effects) {
         name = (PREFIX + Long.toHexString(id)).getBytes(StandardCharsets.US_ASCII);
         this.body = body == null ? NO_BODY : body;
         carried = body != null;
         this.effects = effects;
-        this.verdict = verdict;
     }
 
     /** The name on a server connection. Not to be changed. */

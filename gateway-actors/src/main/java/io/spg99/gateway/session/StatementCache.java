@@ -1,6 +1,5 @@
 package io.spg99.gateway.session;
 
-import io.spg99.gateway.wire.Statement;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -43,13 +42,13 @@ public final class StatementCache {
     }
 
     /** An unnamed statement, whose text counts against its session's budget. */
-    public ServerStatement unnamed(byte[] body, int effects, Statement verdict) {
-        return new ServerStatement(++lastId, body, effects, verdict);
+    public ServerStatement unnamed(byte[] body, int effects) {
+        return new ServerStatement(++lastId, body, effects);
     }
 
     /** A statement whose text is not kept. */
-    public ServerStatement uncarried(int effects, Statement verdict) {
-        return new ServerStatement(++lastId, null, effects, verdict);
+    public ServerStatement uncarried(int effects) {
+        return new ServerStatement(++lastId, null, effects);
     }
 
     /**
@@ -57,15 +56,15 @@ public final class StatementCache {
      *
      * @param parsing empty if the settings are not known now, so that the statement cannot be shared
      */
-    public ServerStatement acquire(byte[] body, Optional<String> parsing, int effects, Statement verdict) {
+    public ServerStatement acquire(byte[] body, Optional<String> parsing, int effects) {
         Key key = parsing.map(settings -> new Key(ByteBuffer.wrap(body), settings))
                 .orElse(null);
         ServerStatement known = key == null ? null : shared.get(key);
         if ((known == null || known.references == 0) && !budget.reserve(bytes(body))) {
-            return uncarried(effects, verdict);
+            return uncarried(effects);
         }
         if (known == null) {
-            known = new ServerStatement(++lastId, body, effects, verdict);
+            known = new ServerStatement(++lastId, body, effects);
             known.key = key;
             if (key != null) {
                 shared.put(key, known);

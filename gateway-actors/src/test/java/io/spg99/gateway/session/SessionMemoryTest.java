@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.session.SessionMemory.Budgets;
 import io.spg99.gateway.session.SessionMemory.Use;
-import io.spg99.gateway.wire.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,12 +64,12 @@ class SessionMemoryTest {
     @Test
     void givenAStatementThatNoClientHas_whenOthersNeedTheRoom_thenItsTextIsDropped() {
         StatementCache cache = new StatementCache(gateway.optional());
-        ServerStatement first = cache.acquire(new byte[300_000], Optional.of(""), 0, Statement.OTHER);
+        ServerStatement first = cache.acquire(new byte[300_000], Optional.of(""), 0);
         cache.release(first);
-        assertSame(first, cache.acquire(new byte[300_000], Optional.of(""), 0, Statement.OTHER));
+        assertSame(first, cache.acquire(new byte[300_000], Optional.of(""), 0));
         cache.release(first);
 
-        cache.release(cache.acquire(new byte[300_001], Optional.empty(), 0, Statement.OTHER));
+        cache.release(cache.acquire(new byte[300_001], Optional.empty(), 0));
 
         assertEquals(0, first.body().length);
         assertEquals(0, gateway.optional().used());

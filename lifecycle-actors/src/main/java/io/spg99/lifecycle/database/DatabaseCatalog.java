@@ -22,7 +22,7 @@ public interface DatabaseCatalog {
     /** Stores nothing. It is for a database that no catalog lists, such as the system database. */
     DatabaseCatalog NONE = new DatabaseCatalog() {
         @Override
-        public CompletionStage<Done> project(DatabaseView view, long sequence) {
+        public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
             return done();
         }
 
@@ -54,13 +54,11 @@ public interface DatabaseCatalog {
         }
     };
 
-    /** Stores the view of a database, unless the catalog has one with a higher sequence number. */
-    CompletionStage<Done> project(DatabaseView view, long sequence);
-
-    /** Stores the records of the database's long operations in the same transaction as its view. */
-    default CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
-        return project(view, sequence);
-    }
+    /**
+     * Stores the view of a database, unless the catalog has one with a higher sequence number. The records of its long
+     * operations are stored in the same transaction.
+     */
+    CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations);
 
     /** Publishes a change of state to the followers of the event feed. */
     CompletionStage<Done> announce(DatabaseChange change);

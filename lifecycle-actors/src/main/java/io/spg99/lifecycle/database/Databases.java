@@ -5,7 +5,6 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Port: the Database actors of the cluster, by id. A stage fails if the actor cannot be reached in time. */
@@ -43,9 +42,7 @@ public interface Databases {
      *
      * @param generation the one to replace, so that a repeated request does not replace its successor
      */
-    default CompletionStage<DatabaseReply> restart(String databaseId, int generation) {
-        return CompletableFuture.completedStage(new DatabaseReply.Conflict("these databases cannot be restarted"));
-    }
+    CompletionStage<DatabaseReply> restart(String databaseId, int generation);
 
     /** Lets the database sleep before its idle timeout if it has no client in a few seconds. It may do nothing. */
     default CompletionStage<DatabaseReply> sleepIfUnused(String databaseId) {
@@ -66,9 +63,7 @@ public interface Databases {
      *
      * @param from the current name, so that a late request does not undo a later rename
      */
-    default CompletionStage<DatabaseReply> rename(String databaseId, String from, String to) {
-        return CompletableFuture.completedStage(new DatabaseReply.Conflict("these databases cannot be renamed"));
-    }
+    CompletionStage<DatabaseReply> rename(String databaseId, String from, String to);
 
     CompletionStage<DatabaseReply> scale(String databaseId, Profile profile);
 
@@ -81,9 +76,7 @@ public interface Databases {
     }
 
     /** Deletes a database for good, also one that is hidden. */
-    default CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
-        return delete(databaseId, force);
-    }
+    CompletionStage<DatabaseReply> purge(String databaseId, boolean force);
 
     /**
      * Ends the deletion of a hidden database, which the catalog must list again already. Repeating it is harmless.
@@ -91,7 +84,5 @@ public interface Databases {
      * @param spec has the names that the catalog has for the database and its tenant
      * @param deletedAt names the deletion, so that a late request does not undo a later one
      */
-    default CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt) {
-        return CompletableFuture.completedStage(new DatabaseReply.NotFound());
-    }
+    CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt);
 }

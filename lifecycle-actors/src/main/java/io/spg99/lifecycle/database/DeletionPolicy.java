@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
 import io.spg99.base.time.Durations;
-import io.spg99.lifecycle.model.Tunables;
 import java.time.Duration;
 
 /**
@@ -35,16 +34,11 @@ public record DeletionPolicy(Duration period) {
         return Durations.parseWithUnit(text).orElseGet(() -> config.getDuration(SETTING));
     }
 
-    /** Returns the period of a database that the API deletes. No setting of the database shortens it. */
-    public Duration periodOf(Tunables settings) {
-        return period;
-    }
-
-    /** Like {@link #periodOf(Tunables)}, but zero for a database whose creation has not ended. */
+    /** Returns the period of a database that the API deletes. It is zero if the creation has not ended. */
     public Duration periodOf(DatabaseState.Existing database) {
         boolean neverUsable = database.lifecycle() == Lifecycle.CREATING
                 && database.timelines().replacedAt().isEmpty();
-        return neverUsable ? Duration.ZERO : periodOf(database.spec().tunables());
+        return neverUsable ? Duration.ZERO : period;
     }
 
     /** Returns the period of a database that SQL drops, or that reaches its expiry. */

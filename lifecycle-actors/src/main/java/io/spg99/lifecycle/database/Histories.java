@@ -27,13 +27,10 @@ public interface Histories {
     /**
      * Replaces the database's contents. It is answered when clients can no longer see the old contents, or, if that
      * takes long, with a view that says {@code restoring}. A restore that fails is a conflict, and changes nothing.
+     *
+     * @param extensions a change of build is refused at once if the new build lacks one of them
      */
-    CompletionStage<DatabaseReply> restore(String databaseId, Copy from);
-
-    /** The same for a change of build, which is refused at once if the new build lacks one of these extensions. */
-    default CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
-        return restore(databaseId, from);
-    }
+    CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions);
 
     /** Moves the database to another Safekeeper group. It is answered like {@link #restore}. */
     default CompletionStage<DatabaseReply> move(String databaseId, GroupMove move) {

@@ -38,16 +38,4 @@ public record HistoryServices(
     public HistoryServices withDeletionTime(Function<Instant, DeletionTime> time) {
         return new HistoryServices(timelines, recovery, lags, isRunning, deletions, routineCommits, time);
     }
-
-    /** Returns services that refuse every request, as if no Pageserver could ever be reached. */
-    static HistoryServices none() {
-        return new HistoryServices(
-                new NoHistories(),
-                0,
-                StorageLags.unbound(),
-                group -> true,
-                DeletionPolicy.FINAL,
-                Optional.empty(),
-                DeletionTime::of);
-    }
 }

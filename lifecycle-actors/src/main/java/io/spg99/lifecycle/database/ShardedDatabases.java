@@ -88,17 +88,6 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     /**
-     * On a node with role {@link #ROLE}: Database actors run here.
-     *
-     * @param states decide where shards go
-     */
-    public static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services, NodeStates states) {
-        ShardedDatabases databases = join(system);
-        databases.host(services, states);
-        return databases;
-    }
-
-    /**
      * Takes part in sharding before this node can run databases. The coordinator keeps its state on the members with
      * the role {@link #ROLE}, and can stand still while one of them has not called this. A shard comes here before
      * {@link #host(DatabaseServices, NodeStates)} only if no node is open, and its messages then wait.
@@ -322,11 +311,6 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private static Optional<TimelineId> newId() {
         return Optional.of(new TimelineId(UUID.randomUUID().toString().replace("-", "")));
-    }
-
-    @Override
-    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
-        return restore(databaseId, from, List.of());
     }
 
     @Override

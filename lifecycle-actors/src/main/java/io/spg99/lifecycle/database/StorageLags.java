@@ -52,11 +52,6 @@ public final class StorageLags {
         this.walForSnapshot = walForSnapshot;
     }
 
-    /** For actors whose lags no registry shows. */
-    static StorageLags unbound() {
-        return new StorageLags(Clock.systemUTC(), 0, new DatabaseProblems());
-    }
-
     public void bindTo(MeterRegistry meters) {
         slots.bindTo(meters);
         problems.bindTo(meters);

@@ -29,9 +29,7 @@ public interface TimelineStore {
     }
 
     /** Returns the logins with which a sealed timeline begins, or empty if its seal has not stored them. */
-    default CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline) {
-        return CompletableFuture.completedStage(Optional.empty());
-    }
+    CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline);
 
     /** Returns for each restore point the size of its layers that the current timeline's newest snapshot lacks. */
     default CompletionStage<Map<TimelineId, Long>> pointBytes(TimelineId current, List<TimelineId> points) {
@@ -47,7 +45,5 @@ public interface TimelineStore {
     }
 
     /** Returns the names of the PostgreSQL builds that at least one compute node has. */
-    default CompletionStage<Set<String>> builds() {
-        return CompletableFuture.completedStage(Set.of(PostgresBuilds.BUNDLED));
-    }
+    CompletionStage<Set<String>> builds();
 }

@@ -13,6 +13,7 @@ import io.spg99.storage.time.DeletionTime;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -101,5 +102,15 @@ public final class DatabaseFixtures {
     public static QuorumEvent.Advanced advanced(
             int generation, WalHistory history, Lsn end, List<WalSource> sources, boolean over) {
         return new QuorumEvent.Advanced(generation, history, end, sources, over, false);
+    }
+
+    /** Returns services that refuse every request, as if no Pageserver could ever be reached. */
+    static HistoryServices noHistory() {
+        return historyServices(new NoHistories(), 0, unboundLags());
+    }
+
+    /** For actors whose lags no registry shows. */
+    static StorageLags unboundLags() {
+        return new StorageLags(Clock.systemUTC(), 0, new DatabaseProblems());
     }
 }

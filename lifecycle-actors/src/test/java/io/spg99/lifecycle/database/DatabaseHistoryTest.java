@@ -129,7 +129,7 @@ class DatabaseHistoryTest {
                 new HistoryServices(
                         histories,
                         1,
-                        StorageLags.unbound(),
+                        DatabaseFixtures.unboundLags(),
                         SafekeeperGroup::isFirst,
                         DeletionPolicy.FINAL,
                         Optional.empty(),

@@ -54,7 +54,7 @@ class DeletionsTest {
     private volatile List<DeletionTime.Gap> gaps = List.of();
     private final World world = new World(
             KIT,
-            HistoryServices.none()
+            DatabaseFixtures.noHistory()
                     .with(new DeletionPolicy(PERIOD))
                     .withDeletionTime(now -> new DeletionTime(now, gaps)));
 

@@ -34,7 +34,7 @@ class EvacuationTest {
         final ActorTestKit kit = ShardingKit.node();
         final MemoryLedger memory = new MemoryLedger(InstantSource.system());
         final NodeStates states = new NodeStates(Set::of, Optional.of(memory), (node, build) -> false, node -> false);
-        final ShardedDatabases databases = ShardedDatabases.host(
+        final ShardedDatabases databases = ShardingKit.host(
                 kit.system(), ShardingKit.services(kit, kit.system().ignoreRef()), states);
         final ActorRef<Evacuation.Message> evacuation;
 

@@ -36,7 +36,7 @@ final class FakeHistories implements TimelineHistories {
         return new HistoryServices(
                 this,
                 recovery,
-                StorageLags.unbound(),
+                DatabaseFixtures.unboundLags(),
                 group -> true,
                 DeletionPolicy.FINAL,
                 Optional.empty(),

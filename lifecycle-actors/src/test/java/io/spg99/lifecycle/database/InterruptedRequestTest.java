@@ -26,7 +26,7 @@ class InterruptedRequestTest {
     /** How many more actors are stopped while they wait for their Safekeepers. */
     private static final AtomicInteger STOPS = new AtomicInteger();
 
-    private static final ShardedDatabases DATABASES = ShardedDatabases.host(
+    private static final ShardedDatabases DATABASES = ShardingKit.host(
             KIT.system(),
             ShardingKit.services(KIT, KIT.<PoolsCommand>createTestProbe().getRef(), quorum()),
             DatabaseFixtures.nodeStates());

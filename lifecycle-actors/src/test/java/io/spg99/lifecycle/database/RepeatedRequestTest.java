@@ -48,7 +48,7 @@ class RepeatedRequestTest {
         Host(ActorTestKit kit, Behavior<QuorumCommand> quorum) {
             this.kit = kit;
             this.journal = PersistenceTestKit.create(kit.system());
-            this.databases = ShardedDatabases.host(
+            this.databases = ShardingKit.host(
                     kit.system(),
                     ShardingKit.services(
                                     kit, kit.<PoolsCommand>createTestProbe().getRef(), quorum)
@@ -108,7 +108,7 @@ class RepeatedRequestTest {
     @Test
     void givenARestore_whenItsActorRestarts_thenTheCallerGetsTheOneThatRuns() {
         HOST.create("restored");
-        assertRunsOnce("restored", HOST.databases.restore("restored", COPY));
+        assertRunsOnce("restored", HOST.databases.restore("restored", COPY, List.of()));
     }
 
     @Test

@@ -77,7 +77,7 @@ final class ScheduledDatabase {
                 new HistoryServices(
                                 bucket,
                                 0,
-                                StorageLags.unbound(),
+                                DatabaseFixtures.unboundLags(),
                                 group -> true,
                                 DeletionPolicy.FINAL,
                                 Optional.empty(),

@@ -16,6 +16,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
@@ -81,8 +82,8 @@ final class ShardingKit {
                 HandoffTimings.from(kit.system().settings().config()),
                 AutoscalerSettings.from(kit.system().settings().config()),
                 new MutableClock(),
-                HistoryServices.none(),
-                Relocation.NONE,
+                DatabaseFixtures.noHistory(),
+                new Relocation() {},
                 Optional.empty(),
                 SchedulerServices.unmeasured());
     }
@@ -94,5 +95,12 @@ final class ShardingKit {
             }
             return Behaviors.same();
         });
+    }
+
+    /** Joins, and lets Database actors run on this node. */
+    static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services, NodeStates states) {
+        ShardedDatabases databases = ShardedDatabases.join(system);
+        databases.host(services, states);
+        return databases;
     }
 }

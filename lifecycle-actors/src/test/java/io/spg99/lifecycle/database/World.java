@@ -198,7 +198,7 @@ final class World {
     ActorRef<Database.Command> database;
 
     World(ActorTestKit kit) {
-        this(kit, HistoryServices.none());
+        this(kit, DatabaseFixtures.noHistory());
     }
 
     World(ActorTestKit kit, HistoryServices history) {
@@ -318,7 +318,7 @@ final class World {
                         CONFIG,
                         new ReplicaPlacement(
                                 kit.system().address(),
-                                PeerNodes.UNKNOWN,
+                                new PeerNodes() {},
                                 writer -> Optional.empty(),
                                 node -> Optional.empty()),
                         new ReplicaMetrics(meters)));
@@ -340,7 +340,7 @@ final class World {
 
     /** Begins with a journal that an earlier life has written. */
     static World after(ActorTestKit kit, DatabaseEvent... written) {
-        return after(kit, HistoryServices.none(), written);
+        return after(kit, DatabaseFixtures.noHistory(), written);
     }
 
     static World after(ActorTestKit kit, HistoryServices history, DatabaseEvent... written) {
@@ -809,23 +809,15 @@ final class World {
         }
 
         @Override
-        public CompletionStage<Done> project(DatabaseView view, long sequence) {
+        public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport report) {
             if (failures.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
                 return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
             }
             sequences.add(sequence);
             views.add(view);
+            report.changed().forEach(operation -> operations.put(operation.id(), operation));
+            report.afterStart().ifPresent(reportsAfterStart::add);
             return CompletableFuture.completedStage(Done.getInstance());
-        }
-
-        @Override
-        public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport report) {
-            return project(view, sequence).whenComplete((done, failure) -> {
-                if (failure == null) {
-                    report.changed().forEach(operation -> operations.put(operation.id(), operation));
-                    report.afterStart().ifPresent(reportsAfterStart::add);
-                }
-            });
         }
 
         LongOperation awaitOperation(LongOperation.Kind kind, LongOperation.State state) {

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.cluster.rotation.DerivedId;
 import io.spg99.cluster.system.SystemDatabase;
-import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
@@ -363,7 +363,7 @@ class ProgramKilledIT {
 
     /** Everything that a database might leave; spare files count only if there are more than are ever kept. The platform's own database goes on. */
     private Set<String> files() throws IOException {
-        String own = SystemTimeline.id(Base64.getDecoder()
+        String own = DerivedId.ofPlatform(Base64.getDecoder()
                         .decode(Files.readString(data.resolve("secrets").resolve("master.key"))
                                 .strip()))
                 .value();

@@ -56,9 +56,7 @@ public interface Target {
      * @return the fingerprint of the key that encrypts new objects; empty if they are plain
      * @throws io.spg99.storage.encryption.BucketKeyException if a start would fail for the keys
      */
-    default Optional<String> checkBucketKeys() throws IOException {
-        return Optional.empty();
-    }
+    Optional<String> checkBucketKeys() throws IOException;
 
     /** Returns true if the directory {@code objects} is a link or a mount, which other machines can share. */
     boolean hasSharedObjects() throws IOException;

@@ -29,9 +29,7 @@ public interface Site {
     Optional<? extends NodeAddresses> node();
 
     /** Returns false for a node that has no use for the bucket and was given no keys for it. */
-    default boolean mayReachBucket() {
-        return true;
-    }
+    boolean mayReachBucket();
 
     /** Returns the command that starts the platform or the node. */
     String startCommand();

@@ -83,22 +83,6 @@ public final class BackendStream {
         }
     }
 
-    /** For a session that is not carried from one server connection to another. */
-    private static final Listener NOBODY = new Listener() {
-        @Override
-        public boolean parameter(String name, String value) {
-            return true;
-        }
-
-        @Override
-        public void statementsGone() {}
-
-        @Override
-        public boolean outlivesBackend() {
-            return false;
-        }
-    };
-
     private final RequestTracker tracker;
     private final ResponseQueue responses;
     private final Listener listener;
@@ -113,10 +97,6 @@ public final class BackendStream {
 
     /** What replaces the message under way; written before it. */
     private @Nullable SqlError replacement;
-
-    public BackendStream(RequestTracker tracker, ResponseQueue responses) {
-        this(tracker, responses, NOBODY);
-    }
 
     public BackendStream(RequestTracker tracker, ResponseQueue responses, Listener listener) {
         this.tracker = tracker;

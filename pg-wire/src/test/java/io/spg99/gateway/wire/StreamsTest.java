@@ -14,6 +14,22 @@ import org.junit.jupiter.api.Test;
 /** Both directions of a session, and what they tell about the work under way. */
 class StreamsTest {
 
+    /** For a session that is not carried from one server connection to another. */
+    private static final BackendStream.Listener NOBODY = new BackendStream.Listener() {
+        @Override
+        public boolean parameter(String name, String value) {
+            return true;
+        }
+
+        @Override
+        public void statementsGone() {}
+
+        @Override
+        public boolean outlivesBackend() {
+            return false;
+        }
+    };
+
     private final ResponseQueue responses = new ResponseQueue();
     private final RequestTracker tracker = new RequestTracker(responses);
     private final FrontendReader reader = new FrontendReader();
@@ -21,7 +37,7 @@ class StreamsTest {
     /** What was not a whole message yet. */
     private final ByteBuf early = Unpooled.buffer();
 
-    private final BackendStream backend = new BackendStream(tracker, responses);
+    private final BackendStream backend = new BackendStream(tracker, responses, NOBODY);
 
     private void says(ByteBuf... messages) {
         for (ByteBuf message : messages) {

@@ -25,8 +25,6 @@ public record BuildDirectories(List<Path> directories) {
     /** The name of an entry begins with this if it is only there for pg_dump and pg_restore. */
     public static final String CLIENT = "client-";
 
-    public static final BuildDirectories NONE = new BuildDirectories(List.of());
-
     /** @param addedAt adding an installation again renews it */
     public record Entry(Path path, FileTime addedAt) {
 

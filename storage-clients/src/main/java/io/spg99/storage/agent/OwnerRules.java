@@ -13,13 +13,11 @@ public interface OwnerRules {
     /** This environment variable tells the library spg99_owner that no agent collects changed logins. */
     String NO_AGENT = "SPG99_NO_AGENT";
 
-    /** @param name unique among the servers of this node */
-    Server open(String name, String image, String profile) throws IOException;
-
-    /** The same for a server that also loads the database's {@code preload_libraries}. */
-    default Server open(String name, String image, String profile, List<String> libraries) throws IOException {
-        return open(name, image, profile);
-    }
+    /**
+     * @param name unique among the servers of this node
+     * @param libraries the database's {@code preload_libraries}, which the server loads too
+     */
+    Server open(String name, String image, String profile, List<String> libraries) throws IOException;
 
     /** @throws IOException if the operator does not allow one of these libraries */
     default void requireAllowed(List<String> libraries) throws IOException {}

@@ -206,8 +206,9 @@ public final class WalArchive {
     }
 
     /**
-     * Deletes the segments that end at or before {@code position}, and their tails, the oldest first. Also does what
-     * {@link #removeSuperseded} does.
+     * Deletes the segments that end at or before {@code position}, and their tails, the oldest first. Also deletes what a
+     * crash or a slow writer left: tails that another object covers, older history files and begin markers, and the WAL
+     * and the lineage before {@link #begin}.
      *
      * <p>It stores a begin marker first. Without one, a segment that a slow writer stores again would look like the
      * beginning of an archive with a gap.
@@ -223,14 +224,6 @@ public final class WalArchive {
         } else {
             removeSuperseded(listing, listing.deletedBefore());
         }
-    }
-
-    /**
-     * Deletes what a crash or a slow writer left: tails that another object covers, older history files and begin
-     * markers, and the WAL and the lineage before {@link #begin}.
-     */
-    public void removeSuperseded() throws IOException {
-        deleteBefore(Lsn.ZERO);
     }
 
     private void removeSuperseded(ArchiveListing listing, Lsn begin) throws IOException {

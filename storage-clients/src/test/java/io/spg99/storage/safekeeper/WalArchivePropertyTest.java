@@ -105,7 +105,7 @@ class WalArchivePropertyTest {
             }
             bucket.watcher = (request, key) -> {};
             store(reports.getLast());
-            archive.removeSuperseded();
+            archive.deleteBefore(Lsn.ZERO);
             checkEnd();
             read(archive.begin(base), written);
             checkNothingIsSuperseded();
@@ -125,7 +125,7 @@ class WalArchivePropertyTest {
                         Lsn from = between(keptFrom, confirmed);
                         read(from, between(from, confirmed));
                     }
-                    case 10 -> archive.removeSuperseded();
+                    case 10 -> archive.deleteBefore(Lsn.ZERO);
                     default -> {
                         keptFrom = between(keptFrom, confirmed);
                         archive.deleteBefore(keptFrom);

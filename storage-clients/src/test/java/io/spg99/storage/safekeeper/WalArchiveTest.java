@@ -225,7 +225,7 @@ class WalArchiveTest {
 
         assertEquals(at(5, 0), archive.begin(BASE));
         assertEquals(new WalArchive.End(HISTORY, at(5, 0)), archive.end(BASE));
-        archive.removeSuperseded();
+        archive.deleteBefore(Lsn.ZERO);
         assertEquals(List.of("wal-begin/0000000000001400", "wal/00000002.history"), names());
     }
 

@@ -39,9 +39,7 @@ public interface BaseFiles {
      *
      * @throws MissingBuildException if the node lacks the timeline's build
      */
-    default Optional<PostgresBinaries> programs(String image) throws IOException {
-        return Optional.empty();
-    }
+    Optional<PostgresBinaries> programs(String image) throws IOException;
 
     /**
      * Returns the key of an image whose timelines run on this PostgreSQL build. It has the same files, unless the build
@@ -49,17 +47,11 @@ public interface BaseFiles {
      *
      * @throws MissingBuildException if the node lacks the build
      */
-    default String copyFor(String image, String build) throws IOException {
-        throw new MissingBuildException(build);
-    }
+    String copyFor(String image, String build) throws IOException;
 
     /** Returns the builds that were added to this node. */
-    default List<PostgresBinaries> addedBuilds() {
-        return List.of();
-    }
+    List<PostgresBinaries> addedBuilds();
 
     /** Makes {@code pgdata}, which must not exist, the data directory that pg_upgrade fills for this image. */
-    default void layOutUpgradeTarget(String image, Path pgdata) throws IOException {
-        throw new IOException("this node cannot upgrade databases");
-    }
+    void layOutUpgradeTarget(String image, Path pgdata) throws IOException;
 }

@@ -147,7 +147,7 @@ record BuildChange(Connection tenant, String build) {
             }
             // The further lines can quote the tenant's data, which must not reach the journal.
             String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse(String.valueOf(e.getSQLState()));
-            throw new SealRefusedException("a statement fails on the build %s: %s".formatted(build, reason), false);
+            throw new SealRefusedException("a statement fails on the build %s: %s".formatted(build, reason));
         }
     }
 
@@ -240,7 +240,7 @@ record BuildChange(Connection tenant, String build) {
 
     private static void refuseIfAny(List<String> names, String reason) throws SealRefusedException {
         if (!names.isEmpty()) {
-            throw new SealRefusedException(reason.formatted(String.join(", ", names)), false);
+            throw new SealRefusedException(reason.formatted(String.join(", ", names)));
         }
     }
 }

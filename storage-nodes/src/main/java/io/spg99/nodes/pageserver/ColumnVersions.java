@@ -64,8 +64,7 @@ final class ColumnVersions {
                                     build,
                                     target.version(),
                                     String.join(", ", columns),
-                                    MinorVersions.firstWithColumnVersions(target.major())),
-                    false);
+                                    MinorVersions.firstWithColumnVersions(target.major())));
         }
         execute(tenant, REMOVE);
     }

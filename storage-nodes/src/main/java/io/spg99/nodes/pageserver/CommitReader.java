@@ -79,7 +79,7 @@ public final class CommitReader {
     public Optional<Lsn> cutAt(TimelineBase base, Instant time, Instant now) throws IOException {
         List<Lsn> found = cuts(base, time, now);
         if (found.size() > 1) {
-            throw new SealRefusedException(AmbiguousTime.message(time, found), false);
+            throw new SealRefusedException(AmbiguousTime.message(time, found));
         }
         return found.stream().findFirst();
     }

@@ -94,7 +94,7 @@ final class MajorUpgrade {
     }
 
     private static SealRefusedException refusal(String reason) {
-        return new SealRefusedException(reason, false);
+        return new SealRefusedException(reason);
     }
 
     /** This must be the last use of the old version's server. */

@@ -118,7 +118,7 @@ final class PgUpgrade implements AutoCloseable {
             if (Thread.currentThread().isInterrupted()) {
                 throw e;
             }
-            throw new SealRefusedException("pg_upgrade " + explain(e, deadline), false);
+            throw new SealRefusedException("pg_upgrade " + explain(e, deadline));
         }
     }
 

@@ -21,8 +21,7 @@ import java.util.concurrent.Executor;
  *
  * @param untouched its content before the run
  */
-record RedoFiles(
-        Path pgdata, DataDirectory.Content untouched, ReadThrough through, Map<String, String> environment, Path shared)
+record RedoFiles(DataDirectory.Content untouched, ReadThrough through, Map<String, String> environment, Path shared)
         implements AutoCloseable {
 
     /**
@@ -52,7 +51,7 @@ record RedoFiles(
                     pgdata, shared, user, laid.sizes(), new SnapshotBlocks(snapshot, blocking, true, bases), settings);
             laid.tell(agent);
             Map<String, String> environment = library.environment(shared, pgdata);
-            return new RedoFiles(pgdata, directory.content(), agent, environment, shared);
+            return new RedoFiles(directory.content(), agent, environment, shared);
         } catch (IOException | RuntimeException e) {
             FileTree.delete(shared);
             throw e;

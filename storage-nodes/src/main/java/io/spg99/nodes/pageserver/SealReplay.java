@@ -100,7 +100,7 @@ record SealReplay(
                 }
             }
         } catch (MissingBuildException | ChosenLibraries.Unavailable e) {
-            throw new SealRefusedException(String.valueOf(e.getMessage()), false);
+            throw new SealRefusedException(String.valueOf(e.getMessage()));
         }
         if (upgrade.isEmpty()) {
             // A move replays on the new build, because WAL depends on neither ICU nor the extensions that tenants have.

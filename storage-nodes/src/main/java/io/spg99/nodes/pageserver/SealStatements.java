@@ -136,7 +136,7 @@ record SealStatements(Path socket, Duration limit) {
         }
         List<String> slots = column(agent, "SELECT name FROM spg99_slots.slot ORDER BY name");
         if (!slots.isEmpty()) {
-            throw new SealRefusedException(SealRequest.slotsCannotMove(slots), false);
+            throw new SealRefusedException(SealRequest.slotsCannotMove(slots));
         }
     }
 

@@ -120,7 +120,7 @@ public final class Sealer {
                 return attempt(request, reads);
             } catch (IOException e) {
                 if (isFinalAfterTimeout(request) && hasRunOutOfTime(e)) {
-                    throw new SealRefusedException("a step has run out of time: " + e.getMessage(), false);
+                    throw new SealRefusedException("a step has run out of time: " + e.getMessage());
                 }
                 if (Thread.currentThread().isInterrupted() || !reads.markAll()) {
                     throw e;

@@ -121,7 +121,7 @@ record UpgradeStatements(String build, Duration limit) {
         List<String> obstacles = column(tenant, UpgradeObstacles.QUERY);
         if (!obstacles.isEmpty()) {
             throw new SealRefusedException(
-                    obstacles.stream().limit(MOST_OBSTACLES).collect(Collectors.joining("; ")), false);
+                    obstacles.stream().limit(MOST_OBSTACLES).collect(Collectors.joining("; ")));
         }
     }
 

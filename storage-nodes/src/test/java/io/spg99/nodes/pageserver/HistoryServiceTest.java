@@ -43,7 +43,7 @@ class HistoryServiceTest {
         @Override
         public Sealed seal(SealRequest request) throws IOException {
             if (request.timeline().equals(ending.timeline())) {
-                throw new SealRefusedException("it has got a thread", false);
+                throw new SealRefusedException("it has got a thread");
             }
             return Blocking.await(new CompletableFuture<Sealed>());
         }

@@ -442,7 +442,7 @@ class SealerTest {
         RedoJob job = redoJob(sealed, image, sealed.history(), sealed.end().plus(8), List.of());
 
         for (IOException failure : List.of(
-                assertThrows(IOException.class, () -> files.choose(image, sealed, 2, 0)),
+                assertThrows(IOException.class, () -> files.choose(image, sealed, 2, 1, 0)),
                 assertThrows(IOException.class, () -> worker.advance(job)))) {
             assertTrue(String.valueOf(failure.getMessage()).contains("no readable snapshot"), failure.toString());
         }
@@ -454,8 +454,9 @@ class SealerTest {
         for (Cut cut : List.of(at(archived.plus(8)), at(parent.base.start()))) {
             SealRequest request = branch(parent.base, cut);
 
-            assertFalse(assertThrows(SealRefusedException.class, () -> sealer.seal(request))
-                    .isSourceDeleted());
+            assertTrue(assertThrows(SealRefusedException.class, () -> sealer.seal(request))
+                    .getMessage()
+                    .contains("no longer reaches back"));
 
             assertEquals(List.of(), timelines.objects.list("timelines/" + request.timeline() + "/"));
         }

@@ -24,6 +24,7 @@ import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.nodes.pageserver.integrity.Inspector;
 import io.spg99.nodes.pageserver.integrity.RepairServers;
 import io.spg99.nodes.safekeeper.TestSafekeepers;
+import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.encryption.EncryptedStore;
 import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.file.FileTree;
@@ -432,7 +433,8 @@ final class TestTimelines implements AutoCloseable {
                     new FetchedWal(new WalArchive(store, base.timeline(), base.segmentSize()), compute),
                     blocking,
                     Clock.systemUTC(),
-                    ComputeSettings.defaults());
+                    ComputeSettings.at("127.0.0.1", "127.0.0.1", Profile.L1),
+                    Confinement.DEFAULT);
             nodes.add(node);
             safekeepers.ask(quorum, QuorumReply.Created.class, QuorumCommand.Create::new);
         }

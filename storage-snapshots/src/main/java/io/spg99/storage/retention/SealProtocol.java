@@ -396,16 +396,15 @@ public final class SealProtocol {
     public static SealRefusedException damaged(String what) {
         return new SealRefusedException(
                 "the database's history is damaged (%s); 'spg99 db verify' shows which moments are affected"
-                        .formatted(what),
-                false);
+                        .formatted(what));
     }
 
     private static SealRefusedException sourceDeleted() {
-        return new SealRefusedException("the source database was deleted; choose another source", true);
+        return new SealRefusedException("the source database was deleted; choose another source");
     }
 
     private static SealRefusedException childDeleted() {
-        return new SealRefusedException("the new database was deleted while it was being made", false);
+        return new SealRefusedException("the new database was deleted while it was being made");
     }
 
     private SealRefusedException notInHistory() {
@@ -414,7 +413,7 @@ public final class SealProtocol {
                 .map(Instant::toString)
                 .orElse(cut.lsn().orElse(cut.archived()).toString());
         return new SealRefusedException(
-                "the database's history no longer reaches back to " + moment + "; choose a later moment", false);
+                "the database's history no longer reaches back to " + moment + "; choose a later moment");
     }
 
     private <T> Future<T> start(Callable<T> request) {

@@ -30,11 +30,8 @@ public final class LayerRebuild {
     /** The first level usually gives the old length. The others make room if a replay has written other bytes. */
     private static final List<Integer> LEVELS = List.of(LayerWriter.LEVEL, 9, 19);
 
-    /**
-     * @param lost the groups that still lack a block which one of the users needs
-     * @param unchecked always zero, because no group is kept without a checksum
-     */
-    public record Result(int lost, int unchecked) {}
+    /** @param lost the groups that still lack a block which one of the users needs */
+    public record Result(int lost) {}
 
     private final StoredLayer layer;
     private final LayerIndex.Source source;
@@ -152,7 +149,7 @@ public final class LayerRebuild {
                 Optional<int[]> padding = padding(lengths);
                 if (padding.isPresent()) {
                     assemble(frames, lengths, padding.get(), groupsOf(absent), file);
-                    return Optional.of(new Result(lost.cardinality(), 0));
+                    return Optional.of(new Result(lost.cardinality()));
                 }
             }
             throw new IOException("the rebuilt blocks do not fit into the layer: object=" + source.key());

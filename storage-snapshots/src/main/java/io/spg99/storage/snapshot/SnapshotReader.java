@@ -116,7 +116,7 @@ public final class SnapshotReader {
 
     byte[] block(SnapshotFile file, int number) throws IOException {
         byte[] block = new byte[Blocks.SIZE];
-        fetch(List.of(new FilePart(file, number, 1)), block, KEPT_OF_A_RANGE, false);
+        fetch(List.of(new FilePart(file, number, 1)), block, KEPT_OF_A_RANGE);
         return block;
     }
 
@@ -159,12 +159,12 @@ public final class SnapshotReader {
 
     /** Reads parts that fit into the caller's buffer, and keeps none of their groups. */
     void readInto(List<FilePart> parts, byte[] buffer, PartSink sink) throws IOException {
-        fetch(parts, buffer, 0, false);
+        fetch(parts, buffer, 0);
         pass(parts, buffer, sink);
     }
 
     private void deliver(List<FilePart> batch, byte[] bytes, PartSink sink) throws IOException {
-        fetch(batch, bytes, KEPT_OF_FILES, false);
+        fetch(batch, bytes, KEPT_OF_FILES);
         pass(batch, bytes, sink);
     }
 
@@ -222,8 +222,8 @@ public final class SnapshotReader {
     }
 
     /** @param result gets the blocks from its first byte on, whatever it held before */
-    private void fetch(List<FilePart> parts, byte[] result, int keepUpTo, boolean isOfScan) throws IOException {
-        fetchBases(parts, result, keepUpTo, isOfScan).applyTo(result);
+    private void fetch(List<FilePart> parts, byte[] result, int keepUpTo) throws IOException {
+        fetchBases(parts, result, keepUpTo, false).applyTo(result);
     }
 
     /** Returns the patches that the result still needs. */

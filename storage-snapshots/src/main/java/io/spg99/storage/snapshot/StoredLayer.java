@@ -123,11 +123,6 @@ public final class StoredLayer {
         return objects;
     }
 
-    /** Like {@link #state}, but it leaves out the absent blocks. */
-    public Optional<Fault> check(boolean whole) throws IOException {
-        return state(whole).fault();
-    }
-
     /** @param whole false to find only a layer that is missing or too short */
     public State state(boolean whole) throws IOException {
         Optional<String> absence = ObjectFormats.absence(objects, key(), source.bytes());

@@ -1,7 +1,6 @@
 package io.spg99.storage.retention;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
@@ -246,7 +245,7 @@ class SealProtocolTest {
                     return replayed(7);
                 }));
 
-        assertFalse(refusal.isSourceDeleted());
+        assertEquals("the new database was deleted while it was being made", refusal.getMessage());
         assertEquals(List.of(), objects.list("timelines/" + CHILD + "/"));
         assertEquals(List.of(), objects.list(Pins.pins(SOURCE.timeline())));
     }
@@ -256,7 +255,8 @@ class SealProtocolTest {
         collector.delete(SOURCE.timeline());
 
         assertTrue(assertThrows(SealRefusedException.class, () -> seal((start, wal) -> fail("replayed")))
-                .isSourceDeleted());
+                .getMessage()
+                .startsWith("the source database was deleted"));
     }
 
     @Test

@@ -147,7 +147,7 @@ class LayerRebuildTest {
 
     private Optional<LayerRebuild.Result> rebuild(Manifest manifest, Optional<Manifest> replayed) throws IOException {
         StoredLayer layer = StoredLayer.of(objects, manifest).getFirst();
-        assertTrue(layer.check(true).isPresent());
+        assertTrue(layer.state(true).fault().isPresent());
         LayerRebuild rebuild = new LayerRebuild(layer, NO_CACHE, List.of(manifest));
         if (replayed.isPresent()) {
             rebuild.useReplay(manifest, new SnapshotReader(store, replayed.get(), directory));

@@ -134,9 +134,7 @@ public record Deletions(
     }
 
     private Duration period(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
-        return dropped || replyTo.isEmpty()
-                ? policy().shortPeriod()
-                : policy().periodOf(database.spec().tunables());
+        return dropped || replyTo.isEmpty() ? policy().shortPeriod() : policy().period();
     }
 
     /** @param replyTo empty if the database has expired */

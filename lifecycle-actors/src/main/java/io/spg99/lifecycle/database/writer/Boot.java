@@ -374,7 +374,7 @@ public final class Boot {
                 ? startAnother(
                         database, database.nextGeneration(), "the Safekeepers did not reconcile their WAL: " + reason)
                 : Step.act(() -> {
-                    become(new BootAttempt.AwaitingQuorum(database.generation(), reason));
+                    become(new BootAttempt.AwaitingQuorum(database.generation()));
                     requests.retry("wake", reason);
                 });
     }

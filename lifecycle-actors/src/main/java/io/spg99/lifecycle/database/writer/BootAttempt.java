@@ -33,7 +33,7 @@ sealed interface BootAttempt {
     }
 
     /** The quorum could not be reached. The same generation is prepared again after a while. */
-    record AwaitingQuorum(int generation, String reason) implements BootAttempt {}
+    record AwaitingQuorum(int generation) implements BootAttempt {}
 
     /**
      * The compute is starting. Its promises hold, so the WAL that it recovers is in the quorum and is the newest.

@@ -86,7 +86,7 @@ class ReplicasTest {
 
     ReplicasTest() {
         ReplicaPlacement placement = new ReplicaPlacement(
-                KIT.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty(), node -> Optional.empty());
+                KIT.system().address(), new PeerNodes() {}, writer -> Optional.empty(), node -> Optional.empty());
         placement.setHosts(List.of(host.getRef()));
         Replicas.Services services = new Replicas.Services(
                 ReplicaServices.from(CONFIG, placement, new ReplicaMetrics(meters)),

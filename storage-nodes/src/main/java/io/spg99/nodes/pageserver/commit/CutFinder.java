@@ -23,7 +23,6 @@ public final class CutFinder implements WalSink {
     private final Optional<Instant> time;
 
     private Lsn cut;
-    private Lsn lastRecord = Lsn.ZERO;
     private Optional<Instant> latestCommit = Optional.empty();
     private Optional<Instant> latestSinceSetback = Optional.empty();
     private Optional<Lsn> lastCommitEnd = Optional.empty();
@@ -76,11 +75,6 @@ public final class CutFinder implements WalSink {
         return cut;
     }
 
-    /** The beginning of that record, which is the target for redo; empty if the cut is where this finder began. */
-    public Optional<Lsn> lastRecord() {
-        return lastRecord.equals(Lsn.ZERO) ? Optional.empty() : Optional.of(lastRecord);
-    }
-
     /** The latest time of the commits between the finder's start and the cut; empty if there is none. */
     public Optional<Instant> latestCommit() {
         return latestCommit;
@@ -125,7 +119,6 @@ public final class CutFinder implements WalSink {
         @Override
         public void passed(Lsn begin, Lsn end) {
             if (laterCommit.isEmpty()) {
-                lastRecord = begin;
                 cut = end;
                 lastCommitEnd = isCommit ? Optional.of(end) : lastCommitEnd;
             }

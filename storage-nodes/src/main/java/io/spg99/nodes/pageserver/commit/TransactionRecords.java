@@ -47,7 +47,7 @@ final class TransactionRecords implements WalRecordWalker.Listener {
         default void checkpointed() {}
 
         /** Follows each record of any kind. */
-        default void passed(Lsn begin, Lsn end) {}
+        void passed(Lsn begin, Lsn end);
     }
 
     static final int NO_XID = 0;

@@ -142,7 +142,7 @@ public final class PreparationRun {
     }
 
     private static SealRefusedException refusal(String what) {
-        return new SealRefusedException("the preparation " + what, false);
+        return new SealRefusedException("the preparation " + what);
     }
 
     /** Call this after the server's processes have ended. */

@@ -62,11 +62,11 @@ record PreparationSteps(PrivateDatabase database, String owner) {
                 }
             }
             if (session.isInTransaction()) {
-                throw new SealRefusedException(name + " ends inside a transaction: add COMMIT", false);
+                throw new SealRefusedException(name + " ends inside a transaction: add COMMIT");
             }
         });
         if (!database.column("SELECT 1 FROM pg_prepared_xacts LIMIT 1").isEmpty()) {
-            throw new SealRefusedException(name + " leaves a prepared transaction: add COMMIT PREPARED", false);
+            throw new SealRefusedException(name + " leaves a prepared transaction: add COMMIT PREPARED");
         }
         for (String resume : resumePublications) {
             database.execute(resume);

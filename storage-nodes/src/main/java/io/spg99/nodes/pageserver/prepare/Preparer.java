@@ -16,7 +16,7 @@ public record Preparer(OwnerRules rules, Duration limit) {
 
     /** For a sealer that only restores and recovers. It fails a seal that needs a preparation. */
     public static final Preparer NONE = new Preparer(
-            (name, image, profile) -> {
+            (name, image, profile, libraries) -> {
                 throw new IOException("this sealer cannot prepare branches");
             },
             Duration.ZERO);

@@ -74,7 +74,7 @@ public record StatementError(Map<Character, String> fields) {
 
     /** @param sql the statement that has failed */
     SealRefusedException refusal(String failure, String sql) {
-        return new SealRefusedException("%s with SQLSTATE %s: %s".formatted(failure, sqlState(), cause(sql)), false);
+        return new SealRefusedException("%s with SQLSTATE %s: %s".formatted(failure, sqlState(), cause(sql)));
     }
 
     private String cause(String sql) {

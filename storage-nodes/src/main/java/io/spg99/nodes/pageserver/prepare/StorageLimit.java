@@ -51,14 +51,12 @@ record StorageLimit(List<Path> directories, long maxStorageBytes, long allowed) 
     }
 
     private SealRefusedException refusal(String verb, long size) {
-        return new SealRefusedException(
-                String.format(
-                        Locale.ROOT,
-                        "the preparation exceeds the storage limit: the branch %s %.1f MB, and max_storage_bytes is %.1f MB",
-                        verb,
-                        size / MB,
-                        maxStorageBytes / MB),
-                false);
+        return new SealRefusedException(String.format(
+                Locale.ROOT,
+                "the preparation exceeds the storage limit: the branch %s %.1f MB, and max_storage_bytes is %.1f MB",
+                verb,
+                size / MB,
+                maxStorageBytes / MB));
     }
 
     private static long sizeOf(List<Path> directories) throws IOException {

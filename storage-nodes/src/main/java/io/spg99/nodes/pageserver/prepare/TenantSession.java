@@ -125,7 +125,7 @@ final class TenantSession implements AutoCloseable {
                     send(out -> ClientMessages.password(out, secret));
                 }
             } else if (type == Protocol.COPY_IN_RESPONSE) {
-                throw new SealRefusedException("a prepare script cannot use COPY FROM STDIN: use INSERT", false);
+                throw new SealRefusedException("a prepare script cannot use COPY FROM STDIN: use INSERT");
             }
             in.skipNBytes(length);
         }

@@ -77,7 +77,6 @@ class CutFinderTest {
                     .toList();
             assertTrue(finder.isFound() || limit.isAfter(wal.end()));
             assertEquals(kept.isEmpty() ? base.end() : kept.getLast().end(), finder.cut());
-            assertEquals(kept.reversed().stream().findFirst().map(Written::begin), finder.lastRecord());
             assertEquals(
                     kept.stream().flatMap(record -> record.commit().stream()).max(Comparator.naturalOrder()),
                     finder.latestCommit());

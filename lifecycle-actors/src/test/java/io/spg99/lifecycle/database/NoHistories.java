@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Fails every request. The released constructors of {@link DatabaseServices} that take no history use it. */
+/** Fails every request. */
 final class NoHistories implements TimelineHistories {
 
-    static final String REASON = "this platform keeps no history";
+    private static final String REASON = "this platform keeps no history";
 
     @Override
     public boolean isReachable() {

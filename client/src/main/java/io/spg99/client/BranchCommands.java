@@ -52,7 +52,7 @@ final class BranchCommands {
         Json body = SettingOptions.read(call).with("name", name.database()).with("from", from(call, parent, moment));
         if (!call.has("--at")) {
             // The server then waits for a parent that is being migrated.
-            body.get("from").fields().remove("at");
+            body.get("from").remove(List.of("at"));
         }
         PostgresOptions.addTo(body, call, "--postgres");
         Optional<Json> existing = Optional.empty();
@@ -63,13 +63,13 @@ final class BranchCommands {
             if (existing.isPresent() && call.has("--reset")) {
                 RepeatedBranch.reset(call, name, existing.get(), source, body.get("from"));
             }
-            body.fields().remove("name");
+            body.remove(List.of("name"));
             made = call.api().call("PUT", name.path(), body);
         } else {
             made = call.api().post(name.listPath(), body);
         }
         Json dsn = made.get("dsn");
-        made.fields().keySet().removeAll(LOGIN_FIELDS);
+        made.remove(LOGIN_FIELDS);
         // The record of a branch on another build names the objects that this affects.
         Optional<Json> record = !isCreated(made) || call.has("--postgres") || call.has("--postgres-build")
                 ? OperationCommands.awaitSuccess(call, name.toString(), made)

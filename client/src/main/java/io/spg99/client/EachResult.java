@@ -71,7 +71,7 @@ record EachResult(Selected database, Status status, Json details) {
 
     EachResult without(String field) {
         EachResult copy = with(field, "");
-        copy.details.fields().remove(field);
+        copy.details.remove(List.of(field));
         return copy;
     }
 

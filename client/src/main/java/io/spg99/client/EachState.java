@@ -180,7 +180,7 @@ final class EachState implements Closeable {
     Optional<EachResult> earlier(Selected database) {
         return Optional.ofNullable(earlier.get(database.id())).map(Json::parse).map(line -> {
             Status status = status(line).orElseThrow();
-            List.of("id", "database", "status").forEach(line.fields()::remove);
+            line.remove(List.of("id", "database", "status"));
             return new EachResult(database, status, line);
         });
     }

@@ -133,9 +133,10 @@ final class GrantCommands {
         call.value("--remove-claim").stream()
                 .flatMap(names -> Stream.of(names.split(",", -1)))
                 .forEach(name -> {
-                    if (body.get("claims").fields().remove(name.strip()) == null) {
+                    if (!body.get("claims").has(name.strip())) {
                         throw Failure.failed("the grant has no claim '%s'".formatted(name));
                     }
+                    body.get("claims").remove(List.of(name.strip()));
                 });
         Json changed = call.api().call("PUT", path(call), withOptions(call, body));
         boolean same = changed.equals(old);

@@ -1,129 +1,111 @@
 package io.spg99.client;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.fasterxml.jackson.core.util.Separators;
-import java.io.IOException;
-import java.io.StringWriter;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
-import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON value. Reading is forgiving, since a server may be older or newer than this client: what is not there is {@code null} in
- * JSON's sense, and its text is empty.
+ * A node of Jackson's tree, as commands read it. The server may be newer than this client, so a missing field is
+ * {@code null} in JSON's sense, and its text is empty.
  */
-final class Json {
+record Json(JsonNode node) {
 
-    static final Json NULL = new Json(Optional.empty(), Map.of(), List.of(), Kind.SCALAR);
+    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    private static final JsonFactory FACTORY = new JsonFactory();
+    static final Json NULL = new Json(NODES.nullNode());
 
     /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f\\u2028-\\u202e\\u2066-\\u2069]");
 
-    private enum Kind {
-        SCALAR,
-        LIST,
-        OBJECT
+    /** A class of its own, so that help and completion start without the mapper. */
+    private static final class Jackson {
+
+        /** A number keeps its digits: 0.10 stays 0.10. */
+        static final ObjectMapper MAPPER = JsonMapper.builder()
+                .disable(MapperFeature.USE_ANNOTATIONS)
+                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .enable(JsonNodeFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                .enable(StreamWriteFeature.WRITE_BIGDECIMAL_AS_PLAIN)
+                .build();
     }
 
-    /** String, Number or Boolean; empty for {@code null}. */
-    private final Optional<Object> scalar;
-
-    private final Map<String, Json> fields;
-    private final List<Json> items;
-    private final Kind kind;
-
-    private Json(Optional<Object> scalar, Map<String, Json> fields, List<Json> items, Kind kind) {
-        this.scalar = scalar;
-        this.fields = fields;
-        this.items = items;
-        this.kind = kind;
-    }
-
+    /** Any other value than a number or a truth value becomes its text. */
     static Json of(Object scalar) {
-        return new Json(Optional.of(scalar), Map.of(), List.of(), Kind.SCALAR);
+        if (scalar instanceof Boolean flag) {
+            return new Json(NODES.booleanNode(flag));
+        } else if (scalar instanceof Integer number) {
+            return new Json(NODES.numberNode(number));
+        } else if (scalar instanceof Long number) {
+            return new Json(NODES.numberNode(number));
+        } else if (scalar instanceof Double number) {
+            return new Json(NODES.numberNode(number));
+        }
+        String text = scalar.toString();
+        return new Json(scalar instanceof Number ? NODES.numberNode(new BigDecimal(text)) : NODES.textNode(text));
     }
 
     static Json list(List<Json> items) {
-        return new Json(Optional.empty(), Map.of(), items, Kind.LIST);
+        return new Json(NODES.arrayNode().addAll(items.stream().map(Json::node).toList()));
     }
 
     /** An object to be filled with {@link #with}. */
     static Json object() {
-        return new Json(Optional.empty(), new LinkedHashMap<>(), List.of(), Kind.OBJECT);
+        return new Json(NODES.objectNode());
     }
 
     Json with(String field, Object value) {
-        fields.put(field, value instanceof Json json ? json : of(value));
+        ((ObjectNode) node).set(field, (value instanceof Json json ? json : of(value)).node);
         return this;
+    }
+
+    void remove(Collection<String> fields) {
+        ((ObjectNode) node).remove(fields);
+    }
+
+    void retain(Collection<String> fields) {
+        ((ObjectNode) node).retain(fields);
     }
 
     /** @throws Failure if it is not one JSON value */
     static Json parse(String text) {
-        try (JsonParser parser = FACTORY.createParser(text)) {
-            if (parser.nextToken() == null) {
-                return NULL;
-            }
-            Json value = read(parser);
-            if (parser.nextToken() != null) {
-                throw Failure.failed("there is something after the end of the JSON value, at line "
-                        + parser.currentLocation().getLineNr());
-            }
-            return value;
+        try {
+            return orNull(Jackson.MAPPER.readTree(text));
         } catch (JsonProcessingException e) {
             // The parser's own message quotes the text, which may be a key.
             JsonLocation at = e.getLocation();
             throw Failure.failed("this is not JSON"
                     + (at == null ? "" : " at line %d, column %d".formatted(at.getLineNr(), at.getColumnNr())));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 
-    private static Json read(JsonParser parser) throws IOException {
-        return switch (parser.currentToken()) {
-            case START_OBJECT -> {
-                Json object = object();
-                while (parser.nextToken() != JsonToken.END_OBJECT) {
-                    String field = parser.currentName();
-                    parser.nextToken();
-                    object.with(field, read(parser));
-                }
-                yield object;
-            }
-            case START_ARRAY -> {
-                List<Json> items = new ArrayList<>();
-                while (parser.nextToken() != JsonToken.END_ARRAY) {
-                    items.add(read(parser));
-                }
-                yield list(items);
-            }
-            case VALUE_NULL -> NULL;
-            case VALUE_TRUE -> of(true);
-            case VALUE_FALSE -> of(false);
-            case VALUE_NUMBER_INT -> of(parser.getNumberValue());
-            // As it was written: 0.10 stays 0.10.
-            case VALUE_NUMBER_FLOAT -> of(parser.getDecimalValue());
-            default -> of(parser.getText());
-        };
+    private static Json orNull(JsonNode node) {
+        return node.isMissingNode() ? NULL : new Json(node);
     }
 
     Json get(String field) {
-        return fields.getOrDefault(field, NULL);
+        return orNull(node.path(field));
     }
 
     /** Returns both fields for {@code a/b}, as a name writes them, and the field of a field for {@code a.b}. */
@@ -160,74 +142,70 @@ final class Json {
     }
 
     boolean has(String field) {
-        return fields.containsKey(field);
+        return node.has(field);
     }
 
+    /** Returns a copy that cannot be changed, in the order of the fields. */
     Map<String, Json> fields() {
-        return fields;
+        Map<String, Json> fields = new LinkedHashMap<>();
+        node.forEachEntry((field, value) -> fields.put(field, new Json(value)));
+        return Collections.unmodifiableMap(fields);
     }
 
     List<Json> items() {
-        return items;
+        return node.isArray() ? node.valueStream().map(Json::new).toList() : List.of();
     }
 
     boolean isNull() {
-        return kind == Kind.SCALAR && scalar.isEmpty();
+        return node.isNull();
     }
 
     boolean isObject() {
-        return kind == Kind.OBJECT;
+        return node.isObject();
     }
 
     boolean isTrue() {
-        return scalar.equals(Optional.of(true));
+        return node.booleanValue();
     }
 
     /** 0 if it is not a number. */
     double number() {
-        return scalar.orElse(0) instanceof Number number ? number.doubleValue() : 0;
+        return node.doubleValue();
     }
 
     /** A scalar as a word, a list as words with commas, an object as JSON. */
     String text() {
-        return switch (kind) {
-            case SCALAR ->
-                scalar.map(value -> value instanceof BigDecimal n ? n.toPlainString() : value.toString())
-                        .orElse("");
-            case LIST -> String.join(", ", items.stream().map(Json::text).toList());
+        return switch (node.getNodeType()) {
+            case ARRAY -> String.join(", ", items().stream().map(Json::text).toList());
             case OBJECT -> line();
+            case NULL -> "";
+            default -> node.isBigDecimal() ? node.decimalValue().toPlainString() : node.asText();
         };
     }
 
     /** In one line. */
     String line() {
-        return write(false);
+        return write(Jackson.MAPPER.writer());
     }
 
     /** In many lines, for people. */
     String pretty() {
-        return write(true);
+        DefaultIndenter indenter = new DefaultIndenter("  ", "\n");
+        Separators separators = Separators.createDefaultInstance()
+                .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                .withArrayEmptySeparator("")
+                .withObjectEmptySeparator("");
+        return write(Jackson.MAPPER.writer(new DefaultPrettyPrinter(separators)
+                .withObjectIndenter(indenter)
+                .withArrayIndenter(indenter)));
     }
 
-    private String write(boolean pretty) {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator generator = FACTORY.createGenerator(text)) {
-            if (pretty) {
-                DefaultIndenter indenter = new DefaultIndenter("  ", "\n");
-                DefaultPrettyPrinter printer = new DefaultPrettyPrinter()
-                        .withSeparators(Separators.createDefaultInstance()
-                                .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
-                                .withArrayEmptySeparator("")
-                                .withObjectEmptySeparator(""));
-                printer.indentObjectsWith(indenter);
-                printer.indentArraysWith(indenter);
-                generator.setPrettyPrinter(printer);
-            }
-            write(generator);
-        } catch (IOException e) {
+    private String write(ObjectWriter writer) {
+        try {
+            return printable(writer.writeValueAsString(node));
+        } catch (JsonProcessingException e) {
             throw new UncheckedIOException(e);
         }
-        return printable(text.toString());
     }
 
     /** Escapes the characters of a JSON text that would command a terminal. */
@@ -237,67 +215,10 @@ final class Json {
                 .replaceAll(found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
     }
 
-    private void write(JsonGenerator generator) throws IOException {
-        switch (kind) {
-            case OBJECT -> {
-                generator.writeStartObject();
-                for (Map.Entry<String, Json> field : fields.entrySet()) {
-                    generator.writeFieldName(field.getKey());
-                    field.getValue().write(generator);
-                }
-                generator.writeEndObject();
-            }
-            case LIST -> {
-                generator.writeStartArray();
-                for (Json item : items) {
-                    item.write(generator);
-                }
-                generator.writeEndArray();
-            }
-            case SCALAR -> {
-                if (scalar.isEmpty()) {
-                    generator.writeNull();
-                } else if (scalar.get() instanceof Boolean flag) {
-                    generator.writeBoolean(flag);
-                } else if (scalar.get() instanceof Number) {
-                    generator.writeNumber(text());
-                } else {
-                    generator.writeString(text());
-                }
-            }
-        }
-    }
-
     /** As the libraries for YAML want it. */
     @Nullable
     Object toJava() {
-        return switch (kind) {
-            case SCALAR -> scalar.orElse(null);
-            case LIST -> {
-                List<@Nullable Object> list = new ArrayList<>();
-                items.forEach(item -> list.add(item.toJava()));
-                yield list;
-            }
-            case OBJECT -> {
-                Map<String, @Nullable Object> map = new LinkedHashMap<>();
-                fields.forEach((field, value) -> map.put(field, value.toJava()));
-                yield map;
-            }
-        };
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof Json json
-                && kind == json.kind
-                && scalar.equals(json.scalar)
-                && fields.equals(json.fields)
-                && items.equals(json.items);
-    }
-
-    @Override
-    public int hashCode() {
-        return line().hashCode();
+        return Jackson.MAPPER.convertValue(node, Object.class);
     }
 
     @Override

@@ -39,7 +39,7 @@ final class Losses {
         Api.Answer answer =
                 api.send(method, path, request.with(DROP_SLOTS, true).line());
         if (!answer.good() && Refusals.isUnknownField(answer, DROP_SLOTS)) {
-            request.fields().remove(DROP_SLOTS);
+            request.remove(List.of(DROP_SLOTS));
             return api.call(method, path, request);
         }
         if (!answer.good()) {

@@ -60,7 +60,7 @@ final class OperationCommands {
             if (call.output().isTable()) {
                 sayLosses(call, operation);
                 UpgradeCommand.sayResult(call, operation);
-                operation.fields().keySet().removeAll(List.of("losses", "upgrade"));
+                operation.remove(List.of("losses", "upgrade"));
             }
             call.printOne(operation);
             return;

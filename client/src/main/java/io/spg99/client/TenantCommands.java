@@ -66,7 +66,7 @@ final class TenantCommands {
     }
 
     private static Json withoutSecrets(Json tenant) {
-        tenant.fields().keySet().retainAll(SHOWN);
+        tenant.retain(SHOWN);
         return tenant;
     }
 

@@ -56,7 +56,7 @@ final class TimelineCommands {
         }
         Json body = SettingOptions.read(call).with("tenant", name.tenant()).with("name", name.database());
         Json made = call.api().post(Api.path("v2", "timelines", id, "adopt"), body);
-        made.fields().keySet().removeAll(BranchCommands.LOGIN_FIELDS);
+        made.remove(BranchCommands.LOGIN_FIELDS);
         Json database =
                 BranchCommands.isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
         call.say("Created %s. Check its data, and then run 'spg99 timelines delete %s'.".formatted(name, id));

@@ -1,20 +1,18 @@
 package io.spg99.client;
 
 import io.spg99.base.text.Quoting;
-import java.io.BufferedReader;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
-import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.UnknownHostException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
+import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,20 +21,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLSocketFactory;
 
-/**
- * HTTP API v2 of one server. It uses the JDK's older client, which starts in a third of the time that the newer one takes; only
- * PATCH, which the older one does not know, goes by the newer.
- */
+/** HTTP API v2 of one server. */
 final class Api {
 
     /** The largest response that is read, far more than any page of a list. */
@@ -47,27 +37,20 @@ final class Api {
 
     private static final int PAGE_OVERLAP = 20;
 
-    private static final int CONNECT_MILLIS = 5_000;
-
     /** Longer than the server's own request timeout. */
-    private static final int ANSWER_MILLIS = 90_000;
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(90);
 
     /** The server gives SQL and schema diffs five minutes by default. */
-    private static final int SQL_MILLIS = 360_000;
-
-    private static final int QUEUED_LINES = 1000;
+    private static final Duration SQL_LIMIT = Duration.ofMinutes(6);
 
     private final Server server;
     private final Command command;
     private final ServerClock clock = new ServerClock();
-    private Optional<SSLSocketFactory> sockets = Optional.empty();
 
     /** @param command the command in whose terms errors are told */
     Api(Server server, Command command) {
         this.server = server;
         this.command = command;
-        // A POST whose answer is lost may have been done: the JDK would send it again by itself.
-        System.setProperty("sun.net.http.retryPost", "false");
         if (server.apiCa().isPresent()) {
             // Names the trusted CA in the handshake, so that the API shows the generated certificate.
             // The JDK reads this once, before its first handshake.
@@ -202,54 +185,39 @@ final class Api {
     }
 
     Answer send(String method, String path, String body) {
+        HttpRequest.Builder request = request(path);
+        if (!body.isEmpty()) {
+            request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(body));
+        } else if (!method.equals("GET")) {
+            request.method(method, BodyPublishers.noBody());
+        }
+        Duration limit = path.matches(".*/dbs/[^/]+/(diff|sql)(\\?.*)?") ? SQL_LIMIT : ANSWER_LIMIT;
         try {
-            if (method.equals("PATCH")) {
-                return patch(path, body);
-            }
-            HttpURLConnection connection = connect(method, path);
-            if (!body.isEmpty()) {
-                connection.setDoOutput(true);
-                connection.setRequestProperty("Content-Type", "application/json");
-                connection.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
-            }
-            return answer(connection);
+            HttpResponse<String> response =
+                    Http.send(Http.client(server), request.build(), Http.text(MAX_ANSWER_BYTES), limit);
+            clock.set(response.headers().firstValue("Date"));
+            return new Answer(response.statusCode(), response.body());
         } catch (IOException e) {
             throw unreachable(e);
         }
     }
 
-    private HttpURLConnection connect(String method, String path) throws IOException {
-        HttpURLConnection connection =
-                (HttpURLConnection) URI.create(server.url() + path).toURL().openConnection();
-        if (connection instanceof HttpsURLConnection secured) {
-            server.apiCa().ifPresent(ca -> secured.setSSLSocketFactory(sockets(ca)));
-        }
-        connection.setRequestMethod(method);
-        connection.setConnectTimeout(CONNECT_MILLIS);
-        connection.setReadTimeout(path.matches(".*/dbs/[^/]+/(diff|sql)(\\?.*)?") ? SQL_MILLIS : ANSWER_MILLIS);
-        // The key must not follow to wherever a redirect points.
-        connection.setInstanceFollowRedirects(false);
-        connection.setRequestProperty("Accept", "*/*");
-        connection.setRequestProperty("User-Agent", userAgent());
+    private HttpRequest.Builder request(String path) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(server.url() + path))
+                .header("Accept", "*/*")
+                .header("User-Agent", userAgent());
         if (command.name().equals("each")) {
-            connection.setRequestProperty("Spg99-Wake", "background");
+            request.header("Spg99-Wake", "background");
         }
         // A control node that waits for its catalog cannot check API keys, but must list nodes and let them join.
         if (path.equals(KeyCommands.RECOVERY_PATH)
                 || (path.startsWith("/v2/nodes") && server.keyOrigin().equals(server.origin()))) {
-            server.nodeSecret().ifPresent(secret -> connection.setRequestProperty("Spg99-Node-Secret", secret));
+            server.nodeSecret().ifPresent(secret -> request.header("Spg99-Node-Secret", secret));
         }
         if (!server.key().isEmpty()) {
-            connection.setRequestProperty("Authorization", "Bearer " + server.key());
+            request.header("Authorization", "Bearer " + server.key());
         }
-        return connection;
-    }
-
-    /** The JDK reuses a connection only for the same factory. */
-    private synchronized SSLSocketFactory sockets(Path ca) {
-        SSLSocketFactory known = sockets.orElseGet(() -> Trust.in(ca).getSocketFactory());
-        sockets = Optional.of(known);
-        return known;
+        return request;
     }
 
     /** The server's audit log tells the command line from a coding agent by this. */
@@ -257,104 +225,29 @@ final class Api {
         return command.name().equals("mcp") ? "spg99-mcp" : "spg99-cli";
     }
 
-    private Answer answer(HttpURLConnection connection) throws IOException {
-        int status = connection.getResponseCode();
-        clock.set(Optional.ofNullable(connection.getHeaderField("Date")));
-        try (InputStream body = status >= 400 ? connection.getErrorStream() : connection.getInputStream()) {
-            return new Answer(status, body == null ? "" : text(body));
-        }
-    }
-
-    private static String text(InputStream body) throws IOException {
-        byte[] bytes = body.readNBytes(MAX_ANSWER_BYTES + 1);
-        if (bytes.length > MAX_ANSWER_BYTES) {
-            throw new IOException("the answer is larger than " + MAX_ANSWER_BYTES + " bytes");
-        }
-        return new String(bytes, StandardCharsets.UTF_8);
-    }
-
-    private Answer patch(String path, String body) throws IOException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(server.url() + path))
-                .timeout(Duration.ofMillis(ANSWER_MILLIS))
-                .header("Content-Type", "application/json")
-                .header("User-Agent", userAgent())
-                .method("PATCH", HttpRequest.BodyPublishers.ofString(body));
-        if (!server.key().isEmpty()) {
-            request.header("Authorization", "Bearer " + server.key());
-        }
-        HttpClient.Builder client = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(Duration.ofMillis(CONNECT_MILLIS));
-        server.apiCa().ifPresent(ca -> client.sslContext(Trust.in(ca)));
-        try (HttpClient http = client.build()) {
-            HttpResponse<InputStream> response = http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
-            try (InputStream in = response.body()) {
-                return new Answer(response.statusCode(), text(in));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
-    }
-
     /**
      * Reads a response line by line, until it ends, {@code wanted} returns false, or no line arrives for
      * {@code silence}.
      *
      * @param silence zero for no limit
-     * @return whether the server ended the response
+     * @return whether the server ended the response, or fell silent
      */
     boolean follow(String path, Optional<String> lastEventId, Duration silence, Predicate<String> wanted) {
+        HttpRequest.Builder request = request(path);
+        lastEventId.ifPresent(id -> request.header("Last-Event-ID", id));
         try {
-            HttpURLConnection connection = connect("GET", path);
-            // The server sends a heartbeat every 15 s, so the read timeout also detects a server that has vanished.
-            lastEventId.ifPresent(id -> connection.setRequestProperty("Last-Event-ID", id));
-            if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
-                throw failure(path, answer(connection));
+            HttpResponse<InputStream> response =
+                    Http.send(Http.client(server), request.build(), BodyHandlers.ofInputStream(), ANSWER_LIMIT);
+            if (response.statusCode() != HttpURLConnection.HTTP_OK) {
+                StringBuilder text = new StringBuilder();
+                Http.readLines(response.body(), ANSWER_LIMIT, line -> text.append(line).length() < MAX_ANSWER_BYTES);
+                throw failure(path, new Answer(response.statusCode(), text.toString()));
             }
-            // Never closed, because closing would wait for the reading thread. The process exits soon.
-            BufferedReader lines =
-                    new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8));
-            return silence.isZero() ? readAll(lines, wanted) : readUntilSilence(lines, silence, wanted);
+            // The server sends a heartbeat every 15 s, so a long silence means that it has vanished.
+            return Http.readLines(response.body(), silence.isZero() ? ANSWER_LIMIT : silence, wanted);
         } catch (IOException e) {
             throw unreachable(e);
         }
-    }
-
-    private static boolean readAll(BufferedReader lines, Predicate<String> wanted) {
-        try {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                if (!wanted.test(line)) {
-                    return false;
-                }
-            }
-        } catch (IOException e) {
-            // The server has gone, without a word or with one: this was the end.
-        }
-        return true;
-    }
-
-    /** The connection's own limit cannot do it: the JDK takes it when it connects, and answers may be slower to begin. */
-    private static boolean readUntilSilence(BufferedReader lines, Duration silence, Predicate<String> wanted) {
-        BlockingQueue<String> read = new ArrayBlockingQueue<>(QUEUED_LINES);
-        Thread.ofPlatform()
-                .daemon()
-                .start(() -> readAll(lines, line -> {
-                    try {
-                        read.put(line);
-                        return true;
-                    } catch (InterruptedException e) {
-                        return false;
-                    }
-                }));
-        try {
-            for (String line = read.poll(silence.toMillis(), TimeUnit.MILLISECONDS);
-                    line != null && wanted.test(line);
-                    line = read.poll(silence.toMillis(), TimeUnit.MILLISECONDS)) {}
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        return false;
     }
 
     Failure failure(String path, Answer answer) {
@@ -402,24 +295,29 @@ final class Api {
     }
 
     private Failure unreachable(IOException e) {
-        String why = switch (e) {
-            case ConnectException refused -> "connection refused";
-            case UnknownHostException unknown -> "there is no such host";
-            case SocketTimeoutException late -> "timed out";
+        // The JDK wraps the reason, and reports every failure to connect as a refusal.
+        Throwable reason = e.getCause() == null || e instanceof HttpTimeoutException || e instanceof SSLException
+                ? e
+                : e.getCause();
+        String why = switch (reason) {
+            case ConnectException _ -> "connection refused";
+            case UnresolvedAddressException _ -> "there is no such host";
+            case HttpTimeoutException _ -> "timed out";
             case SSLException tls ->
                 "TLS handshake failed: " + tls.getMessage()
                         + (server.apiCa().isEmpty()
                                 ? "; to trust the platform's own CA, run 'spg99 login URL --ca FILE'"
                                 : "; if the platform's CA was rotated, put the new one into "
                                         + server.apiCa().get());
-            default -> e.getMessage() == null ? e.toString() : e.getMessage();
+            case EOFException _ -> "the connection was closed before the end of the response";
+            default -> reason.getMessage() == null ? reason.toString() : reason.getMessage();
         };
         return Failure.unavailable("%s (from %s): %s%s"
                 .formatted(
                         server.url(),
                         server.origin(),
                         why,
-                        e instanceof ConnectException && server.origin().endsWith("dev.json") ? whatStartsIt() : ""));
+                        reason instanceof ConnectException && server.origin().endsWith("dev.json") ? whatStartsIt() : ""));
     }
 
     /** Only the API of a cluster's node has TLS. */

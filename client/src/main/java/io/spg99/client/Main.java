@@ -27,8 +27,10 @@ public final class Main {
                 new CheckedOutput(new FileOutputStream(FileDescriptor.out), StandardCharsets.UTF_8),
                 new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
                 Optional.ofNullable(System.console()));
+        int exitCode = run(List.of(arguments), caller);
+        Http.shutDown();
         // Halting is faster than exiting, and there is nothing to wait for or to clean up.
-        Runtime.getRuntime().halt(run(List.of(arguments), caller));
+        Runtime.getRuntime().halt(exitCode);
     }
 
     static List<Command> commands() {

@@ -38,12 +38,15 @@ final class SettingOptions {
         return result;
     }
 
-    /** The API calls a size a profile, and a number of bytes a size. */
+    /**
+     * The API calls a size a profile, and a number of bytes a size. This compares texts, because the first comparison
+     * of two records would take a tenth of a short command's time.
+     */
     private static String placeholder(ValueType type) {
-        if (type.equals(ValueType.Choice.PROFILE)) {
+        if (type.placeholder().equals(ValueType.Choice.PROFILE.placeholder())) {
             return Size.PLACEHOLDER;
         }
-        return type.equals(ByteLimit.SIZE) ? "BYTES" : type.placeholder();
+        return type.placeholder().equals(ByteLimit.SIZE.placeholder()) ? "BYTES" : type.placeholder();
     }
 
     /** Returns the settings that the call names, as the API takes them. */

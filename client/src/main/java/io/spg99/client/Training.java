@@ -1,5 +1,7 @@
 package io.spg99.client;
 
+import io.spg99.settings.CheckedOutput;
+import io.spg99.settings.HttpsProxy;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -27,7 +29,8 @@ public final class Training {
     /** A list, a tenant, a database, health: whatever was asked for. */
     private static final String ANSWER = """
             {"items": [{"name": "demo", "tenant": "demo", "state": "ready", "size": "L1", "current_profile": "L1",
-              "active_connections": 1, "storage_bytes": 31415926, "last_used_at": "2026-01-02T03:04:05.678901Z", "error": null}],
+              "active_connections": 1, "storage_bytes": 31415926, "archive_lag_seconds": 0.25,
+              "last_used_at": "2026-01-02T03:04:05.678901Z", "error": null}],
              "total": 1, "limit": 500, "offset": 0, "ready": true, "live": true,
              "roles": {"gateway": {"live": true, "ready": true, "detail": "serves"}},
              "dsn_template": "postgres://user:password@127.0.0.1:6432/{database}?sslmode=require"}
@@ -52,7 +55,8 @@ public final class Training {
     public static void main(String[] arguments) throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofPlatform().daemon().start(() -> serve(server));
-            PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+            HttpsProxy.allowPasswords();
+            PrintStream nowhere = new CheckedOutput(OutputStream.nullOutputStream(), StandardCharsets.UTF_8);
             Caller caller = new Caller(
                     Map.of(
                             "SPG99_URL",
@@ -69,6 +73,7 @@ public final class Training {
             for (int round = 0; round < ROUNDS; round++) {
                 CALLS.forEach(words -> Main.run(words, caller));
             }
+            Http.shutDown();
         }
     }
 

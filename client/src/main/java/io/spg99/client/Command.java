@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -74,14 +75,9 @@ record Command(
     }
 
     Command option(String form, String text) {
-        return new Command(
-                name,
-                arguments,
-                description,
-                Stream.concat(options.stream(), Stream.of(Option.of(form, text)))
-                        .toList(),
-                examples,
-                action);
+        List<Option> more = new ArrayList<>(options);
+        more.add(Option.of(form, text));
+        return new Command(name, arguments, description, List.copyOf(more), examples, action);
     }
 
     /** @param lines what follows the command's name in each example */

@@ -23,17 +23,19 @@ final class SettingOptions {
 
     static Command addTo(Command command) {
         Command result = command;
+        List<String> own = command.options().stream().map(Command.Option::name).toList();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            String name = name(setting);
             // In 'db import', --jobs has always been the number of tables that are copied at a time.
-            if (command.find(name(setting)).isPresent()) {
+            if (own.contains(name)) {
                 continue;
             }
             String value = placeholder(setting.type());
             // Help and completion offer the words of such an option.
             String reset = value.contains("|") ? "|" + DatabaseSetting.RESET : "";
             // The API's word for a size is also that of the option --profile, which names a login.
-            String usual = name(setting).endsWith("-profile") ? name(setting).replace("-profile", "-size, ") : "";
-            result = result.option(usual + name(setting) + " " + value + reset, setting.description());
+            String usual = name.endsWith("-profile") ? name.replace("-profile", "-size, ") : "";
+            result = result.option(usual + name + " " + value + reset, setting.description());
         }
         return result;
     }

@@ -240,7 +240,8 @@ final class Api {
                     Http.send(Http.client(server), request.build(), BodyHandlers.ofInputStream(), ANSWER_LIMIT);
             if (response.statusCode() != HttpURLConnection.HTTP_OK) {
                 StringBuilder text = new StringBuilder();
-                Http.readLines(response.body(), ANSWER_LIMIT, line -> text.append(line).length() < MAX_ANSWER_BYTES);
+                Http.readLines(
+                        response.body(), ANSWER_LIMIT, line -> text.append(line).length() < MAX_ANSWER_BYTES);
                 throw failure(path, new Answer(response.statusCode(), text.toString()));
             }
             // The server sends a heartbeat every 15 s, so a long silence means that it has vanished.
@@ -317,7 +318,9 @@ final class Api {
                         server.url(),
                         server.origin(),
                         why,
-                        reason instanceof ConnectException && server.origin().endsWith("dev.json") ? whatStartsIt() : ""));
+                        reason instanceof ConnectException && server.origin().endsWith("dev.json")
+                                ? whatStartsIt()
+                                : ""));
     }
 
     /** Only the API of a cluster's node has TLS. */

@@ -43,10 +43,12 @@ final class Http {
     static HttpClient client(Server server) {
         if (server.url().startsWith("http:")) {
             // The default context would read all of the system's CAs, which makes a short command half as long again.
-            return CLIENTS.computeIfAbsent("plain", _ -> builder(CONNECT)
-                    .sslContext(new SSLContext(null, null, "none") {})
-                    .sslParameters(new SSLParameters(new String[0], new String[0]))
-                    .build());
+            return CLIENTS.computeIfAbsent(
+                    "plain",
+                    _ -> builder(CONNECT)
+                            .sslContext(new SSLContext(null, null, "none") {})
+                            .sslParameters(new SSLParameters(new String[0], new String[0]))
+                            .build());
         }
         // An agent's MCP server may outlive a rotation of the CA.
         String trust =

@@ -7,14 +7,10 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** Finds the OpenID token that a CI system gives its job. No message repeats a token. */
@@ -79,7 +75,6 @@ final class JobToken {
             Optional<HttpsProxy> proxy = HttpsProxy.of(target, caller.environment());
             route = proxy.isPresent() ? " through the proxy in HTTPS_PROXY" : "";
             HttpRequest.Builder request = HttpRequest.newBuilder(target)
-                    .timeout(LIMIT)
                     .header("Accept", "application/json")
                     .header(
                             "Authorization",
@@ -123,22 +118,14 @@ final class JobToken {
         }
     }
 
-    private static Api.Answer ask(HttpRequest request, Optional<HttpsProxy> proxy)
-            throws IOException, InterruptedException {
-        HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    private static Api.Answer ask(HttpRequest request, Optional<HttpsProxy> proxy) throws IOException {
+        HttpClient.Builder builder = Http.builder(LIMIT);
         proxy.ifPresent(chosen -> builder.proxy(ProxySelector.of(chosen.address())));
         HttpClient http = builder.build();
         try {
-            // The request's own limit ends with the headers.
-            HttpResponse<String> response = http.sendAsync(
-                            request, BodyHandlers.limiting(BodyHandlers.ofString(), MAX_BYTES))
-                    .get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            HttpResponse<String> response = Http.send(http, request, Http.text(MAX_BYTES), LIMIT);
             // The JDK gives a refused tunnel no body.
             return new Api.Answer(response.statusCode(), Objects.requireNonNullElse(response.body(), ""));
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException failure ? failure : new IOException("the request has failed", e);
-        } catch (TimeoutException e) {
-            throw new IOException("the request has timed out", e);
         } finally {
             http.shutdownNow();
         }

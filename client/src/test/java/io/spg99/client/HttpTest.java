@@ -96,7 +96,8 @@ class HttpTest {
             IOException large = assertThrows(IOException.class, () -> Http.send(client, request, Http.text(9), minute));
             assertTrue(large.toString().contains("exceeds"), large::toString);
             assertThrows(
-                    HttpTimeoutException.class, () -> Http.send(client, request, Http.text(10), Duration.ofMillis(200)));
+                    HttpTimeoutException.class,
+                    () -> Http.send(client, request, Http.text(10), Duration.ofMillis(200)));
         }
     }
 }

@@ -18,7 +18,8 @@ class JsonTest {
             platform.answers.put("/v2/any", new Api.Answer(200, """
                     {"z": 0.10, "a": [12345678901234567890.123456789, 123456789012345678901, 100.0], "m": {}, "n": null}"""));
 
-            assertEquals("""
+            assertEquals(
+                    """
                     {
                       "z": 0.10,
                       "a": [
@@ -30,7 +31,8 @@ class JsonTest {
                       "n": null
                     }
                     """, platform.run("api", "GET", "/v2/any", "-o", "json").out());
-            assertEquals("""
+            assertEquals(
+                    """
                     z: 0.10
                     a:
                     - 12345678901234567890.123456789

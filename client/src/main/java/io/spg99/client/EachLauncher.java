@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.base.text.Quoting;
 import io.spg99.client.each.ProgramInput;
 import io.spg99.client.each.UserProgram;
@@ -8,8 +9,6 @@ import io.spg99.client.transfer.TransferFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -40,10 +39,6 @@ final class EachLauncher implements AutoCloseable {
     /** The last two would override the host. */
     private static final Set<String> NEVER_INHERITED =
             Set.of("SPG99_TOKEN", SignIn.GRANT, JobToken.FILE, JobToken.VALUE, REHEARSAL_OF, "PGSERVICE", "PGHOSTADDR");
-
-    /** A log can quote customers' rows. */
-    private static final FileAttribute<?> PRIVATE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     private final Call call;
     private final Progress progress;
@@ -94,7 +89,7 @@ final class EachLauncher implements AutoCloseable {
                 logs = Optional.of(newLogs());
             }
             Path tenant = logs.orElseThrow().resolve(name.tenant());
-            Files.createDirectories(call.caller().directory().resolve(tenant), PRIVATE);
+            Files.createDirectories(call.caller().directory().resolve(tenant), DurableFiles.PRIVATE_DIRECTORY);
             return tenant.resolve(name.database() + suffix);
         } catch (IOException e) {
             throw new TransferFailure("cannot create the directory for the output: " + e.getMessage());

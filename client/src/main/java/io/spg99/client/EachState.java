@@ -12,7 +12,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,7 +96,7 @@ final class EachState implements Closeable {
         try {
             if (!Files.exists(path)) {
                 Files.createFile(
-                        path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+                        path, DurableFiles.PRIVATE_FILE);
                 DurableFiles.sync(path.resolveSibling("."));
             }
             return new RandomAccessFile(path.toFile(), "rw");

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.snapshot.CheckedZstd;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -7,10 +8,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
@@ -21,10 +18,6 @@ final class ImageArchive {
 
     private static final String INFO = "image.json";
     private static final String FILES = "files/";
-    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_DIRECTORY =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_FILE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
     private ImageArchive() {}
 
@@ -76,7 +69,7 @@ final class ImageArchive {
     /** Unpacks to {@code pgdata}, which must not exist; all files private. */
     static ImageInfo unpack(InputStream archive, Path pgdata) throws IOException {
         ImageInfo info = null;
-        Files.createDirectory(pgdata, PRIVATE_DIRECTORY);
+        Files.createDirectory(pgdata, DurableFiles.PRIVATE_DIRECTORY);
         try (TarArchiveInputStream tar = new TarArchiveInputStream(CheckedZstd.open(archive))) {
             for (TarArchiveEntry entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
                 String name = entry.getName();
@@ -90,9 +83,9 @@ final class ImageArchive {
                     throw new IOException("base image: unexpected archive entry: entry=" + name);
                 }
                 if (entry.isDirectory()) {
-                    Files.createDirectory(path, PRIVATE_DIRECTORY);
+                    Files.createDirectory(path, DurableFiles.PRIVATE_DIRECTORY);
                 } else {
-                    Files.createFile(path, PRIVATE_FILE);
+                    Files.createFile(path, DurableFiles.PRIVATE_FILE);
                     try (var out = Files.newOutputStream(path)) {
                         tar.transferTo(out);
                     }

@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +118,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
     public Path createPrivateDirectory(Path directory) throws IOException {
         FileTree.makeParentOpen(directory.toAbsolutePath());
         Files.createDirectory(
-                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                directory, DurableFiles.PRIVATE_DIRECTORY);
         own(directory);
         return directory;
     }
@@ -128,7 +128,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         Path directory = Files.createTempDirectory(
                 CompanionDirectory.TEMPORARY,
                 "spg99-",
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                DurableFiles.PRIVATE_DIRECTORY);
         own(directory);
         return directory;
     }
@@ -170,7 +170,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         try (SeekableByteChannel channel = Files.newByteChannel(
                 file,
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+                DurableFiles.PRIVATE_FILE)) {
             channel.write(ByteBuffer.wrap(content));
             channel.truncate(content.length);
         }

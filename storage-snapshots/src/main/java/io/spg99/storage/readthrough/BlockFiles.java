@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.postgres.OsUser;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -8,7 +9,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -117,7 +117,7 @@ final class BlockFiles {
         Path path = path(file);
         boolean created = false;
         try {
-            Files.createFile(path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            Files.createFile(path, DurableFiles.PRIVATE_FILE);
             user.own(path);
             try (RandomAccessFile sparse = new RandomAccessFile(path.toFile(), "rw")) {
                 sparse.setLength((long) map.blocks(file) * RelationFile.BLOCK);

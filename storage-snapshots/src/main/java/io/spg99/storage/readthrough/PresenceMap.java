@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import io.spg99.base.file.DurableFiles;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -10,7 +11,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -164,7 +164,7 @@ final class PresenceMap {
         try (FileChannel channel = FileChannel.open(
                 path,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+                DurableFiles.PRIVATE_FILE)) {
             ByteBuffer head = littleEndian(HEADER + ENTRY * sizes.size());
             head.putLong(0, MAGIC);
             head.putLong(LENGTH_OFFSET, length);

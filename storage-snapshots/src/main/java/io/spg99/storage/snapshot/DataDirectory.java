@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -206,7 +206,7 @@ public record DataDirectory(Path root) {
             if (!there.contains(path)) {
                 Path directory = root.resolve(path);
                 Files.createDirectory(
-                        directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                        directory, DurableFiles.PRIVATE_DIRECTORY);
                 user.own(directory);
             }
         }
@@ -253,7 +253,7 @@ public record DataDirectory(Path root) {
                 ? FileChannel.open(
                         path,
                         Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+                        DurableFiles.PRIVATE_FILE)
                 : FileChannel.open(path, StandardOpenOption.WRITE)) {
             if (channel.size() > file.size()) {
                 channel.truncate(file.size());

@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver.cache;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.file.DiskSize;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.pages.PageKeys;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -94,7 +94,7 @@ final class DiskCache {
     /** The cache has the data of all tenants, which PostgreSQL's user must not read. */
     private static Path createPrivate(Path directory) throws IOException {
         return Files.createDirectories(
-                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                directory, DurableFiles.PRIVATE_DIRECTORY);
     }
 
     boolean contains(Chunk chunk) {

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.integrity;
 
+import io.spg99.base.file.DurableFiles;
 import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.storage.file.FileTree;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +93,7 @@ public final class Inspector {
         try {
             FileTree.delete(directory);
             Files.createDirectories(
-                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                    directory, DurableFiles.PRIVATE_DIRECTORY);
             Repair.Result result =
                     new Repair(verifier.includingBranches(), tools(), timelines).run(allNodesAreCurrent.getAsBoolean());
             updateMarks(timelines, result.left(), key -> true);

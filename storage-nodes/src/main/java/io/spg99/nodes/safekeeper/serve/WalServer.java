@@ -14,6 +14,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.spg99.base.file.DurableFiles;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocket;
 import io.spg99.storage.tls.TlsIdentity;
@@ -23,7 +24,6 @@ import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -134,7 +134,7 @@ public final class WalServer implements Closeable {
             Files.deleteIfExists(file);
             Files.write(
                     Files.createFile(
-                            file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))),
+                            file, DurableFiles.PRIVATE_FILE),
                     secret);
             return true;
         } catch (IOException e) {

@@ -13,7 +13,7 @@
 
   <properties>
     <!-- The class path of every command. Each further jar makes the start slower. -->
-    <client.libraries>base,database-settings,jackson-annotations,jackson-core,jackson-databind,snakeyaml,postgresql,zstd-jni</client.libraries>
+    <client.libraries>base,database-settings,pg-wire,jackson-annotations,jackson-core,jackson-databind,snakeyaml,postgresql,zstd-jni</client.libraries>
   </properties>
 
   <dependencies>
@@ -24,6 +24,17 @@
     <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>database-settings</artifactId>
+    </dependency>
+    <dependency>
+      <!-- The client only splits SQL with it. -->
+      <groupId>io.spg99</groupId>
+      <artifactId>pg-wire</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

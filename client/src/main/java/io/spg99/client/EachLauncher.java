@@ -89,6 +89,7 @@ final class EachLauncher implements AutoCloseable {
                 logs = Optional.of(newLogs());
             }
             Path tenant = logs.orElseThrow().resolve(name.tenant());
+            // A log can quote customers' rows.
             Files.createDirectories(call.caller().directory().resolve(tenant), DurableFiles.PRIVATE_DIRECTORY);
             return tenant.resolve(name.database() + suffix);
         } catch (IOException e) {

@@ -95,8 +95,7 @@ final class EachState implements Closeable {
     private static RandomAccessFile openOrCreate(Path path, String name) {
         try {
             if (!Files.exists(path)) {
-                Files.createFile(
-                        path, DurableFiles.PRIVATE_FILE);
+                Files.createFile(path, DurableFiles.PRIVATE_FILE);
                 DurableFiles.sync(path.resolveSibling("."));
             }
             return new RandomAccessFile(path.toFile(), "rw");

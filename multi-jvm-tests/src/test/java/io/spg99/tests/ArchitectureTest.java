@@ -113,7 +113,7 @@ class ArchitectureTest {
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),
             new MavenModule("database-settings", "settings", ""),
-            new MavenModule("client", "client..", "database-settings"),
+            new MavenModule("client", "client..", "database-settings pg-wire"),
             new MavenModule("test-rules", "testing.rules", ""),
             new MavenModule("test-support", "testing", "postgres-runtime"));
 

@@ -1,5 +1,7 @@
 package io.spg99.client.transfer;
 
+import io.spg99.gateway.wire.SqlSplitter;
+import io.spg99.gateway.wire.SqlText;
 import io.spg99.settings.Plural;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -68,15 +70,18 @@ public final class Privileges {
     /** Returns the empty string at the end. A quoted name can contain semicolons and line breaks. */
     static String next(BufferedReader script) throws IOException {
         StringBuilder statement = new StringBuilder();
-        int quote = 0;
         for (int c = script.read(); c >= 0; c = script.read()) {
             if (statement.isEmpty() && (c == '-' || c == '\\')) {
                 script.readLine();
-            } else if (quote == 0 && c == ';') {
-                return statement.toString();
-            } else if (!statement.isEmpty() || !Character.isWhitespace(c)) {
+            } else if (!statement.isEmpty() || !(SqlSplitter.isSpace(c) || c == ';')) {
                 statement.append((char) c);
-                quote = c == quote ? 0 : quote == 0 && (c == '"' || c == '\'') ? c : quote;
+                if (c == ';') {
+                    String first =
+                            SqlText.split(statement.toString(), 1).getFirst().sql();
+                    if (first.length() < statement.length()) {
+                        return first;
+                    }
+                }
             }
         }
         return "";

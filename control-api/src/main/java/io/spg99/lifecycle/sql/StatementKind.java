@@ -111,7 +111,7 @@ record StatementKind(Control control, boolean mayReturnRows, boolean commitsByIt
         if (at(tokens, start).equals("savepoint") && start + 1 < tokens.size()) {
             start++;
         }
-        // A quoted name with a doubled quote in it is read as several tokens.
+        // A name with Unicode escapes has several tokens.
         String name = String.join("", tokens.subList(start, tokens.size()));
         return name.length() > 1 && name.startsWith("\"") ? name.substring(1, name.length() - 1) : name;
     }

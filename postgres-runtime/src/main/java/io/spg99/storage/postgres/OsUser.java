@@ -117,18 +117,15 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
     /** Creates a directory (with parents) that only this user and root may enter. */
     public Path createPrivateDirectory(Path directory) throws IOException {
         FileTree.makeParentOpen(directory.toAbsolutePath());
-        Files.createDirectory(
-                directory, DurableFiles.PRIVATE_DIRECTORY);
+        Files.createDirectory(directory, DurableFiles.PRIVATE_DIRECTORY);
         own(directory);
         return directory;
     }
 
     /** The same in {@link CompanionDirectory#TEMPORARY}, under a name that leaves room for that of a socket. */
     public Path createShortPrivateDirectory() throws IOException {
-        Path directory = Files.createTempDirectory(
-                CompanionDirectory.TEMPORARY,
-                "spg99-",
-                DurableFiles.PRIVATE_DIRECTORY);
+        Path directory =
+                Files.createTempDirectory(CompanionDirectory.TEMPORARY, "spg99-", DurableFiles.PRIVATE_DIRECTORY);
         own(directory);
         return directory;
     }
@@ -168,9 +165,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
      */
     public void writePrivate(Path file, byte[] content) throws IOException {
         try (SeekableByteChannel channel = Files.newByteChannel(
-                file,
-                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                DurableFiles.PRIVATE_FILE)) {
+                file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), DurableFiles.PRIVATE_FILE)) {
             channel.write(ByteBuffer.wrap(content));
             channel.truncate(content.length);
         }

@@ -205,8 +205,7 @@ public record DataDirectory(Path root) {
         for (String path : manifest.directories()) {
             if (!there.contains(path)) {
                 Path directory = root.resolve(path);
-                Files.createDirectory(
-                        directory, DurableFiles.PRIVATE_DIRECTORY);
+                Files.createDirectory(directory, DurableFiles.PRIVATE_DIRECTORY);
                 user.own(directory);
             }
         }

@@ -1,12 +1,13 @@
 package io.spg99.client.transfer.dump;
 
+import io.spg99.gateway.wire.SqlSplitter;
 import java.io.IOException;
 import java.io.InputStream;
 
 /** The bytes of a script, with a look ahead and the number of the current line. */
 final class Input {
 
-    static final int END = -1;
+    static final int END = SqlSplitter.END;
 
     /** Also the limit of the look ahead. */
     static final int BUFFER_BYTES = 1 << 16;

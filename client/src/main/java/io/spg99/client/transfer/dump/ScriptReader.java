@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.dump;
 
+import io.spg99.gateway.wire.SqlSplitter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,7 +42,7 @@ public final class ScriptReader {
             int next = input.peek(0);
             if (next == Input.END) {
                 return Optional.empty();
-            } else if (next == ';' || StatementLexer.isSpace(next)) {
+            } else if (next == ';' || SqlSplitter.isSpace(next)) {
                 input.read();
             } else if (next == 0xEF && input.peek(1) == 0xBB && input.peek(2) == 0xBF) {
                 // Each of several joined files can begin with a byte order mark.
@@ -52,7 +53,7 @@ public final class ScriptReader {
                 return Optional.of(
                         new Item.Comment(line, restOfLine().substring(2).strip()));
             } else if (input.isAt('/', '*')) {
-                new StatementLexer(input, standardStrings).blockComment();
+                new StatementReader(input, standardStrings).skipComment();
             } else if (next == '\\') {
                 String[] words = restOfLine().split("\\s+", 2);
                 return Optional.of(new Item.MetaCommand(line, words[0], words.length > 1 ? words[1].strip() : ""));
@@ -63,7 +64,7 @@ public final class ScriptReader {
     }
 
     private Statement statement() throws IOException {
-        Statement statement = new StatementLexer(input, standardStrings).read();
+        Statement statement = new StatementReader(input, standardStrings).read();
         if (statement.startsWith("SET standard_conforming_strings")) {
             standardStrings = !statement.value(3).matches("(?i)off|false|no|0");
         } else if (statement.isCopyFromStdin()) {

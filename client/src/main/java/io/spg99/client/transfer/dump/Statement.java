@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.dump;
 
+import io.spg99.gateway.wire.SqlSplitter.Kind;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntFunction;
@@ -11,14 +12,6 @@ import java.util.function.IntFunction;
  * @param tokens those outside parentheses; a pair of parentheses with its content is one token
  */
 public record Statement(long line, String text, List<Token> tokens) implements Item {
-
-    public enum Kind {
-        WORD,
-        QUOTED_NAME,
-        STRING,
-        PARENTHESES,
-        OTHER
-    }
 
     /** A range of the statement's text. */
     public record Token(Kind kind, int start, int end) {}

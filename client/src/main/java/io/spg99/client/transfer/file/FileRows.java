@@ -5,7 +5,7 @@ import io.spg99.client.transfer.Checksum;
 import io.spg99.client.transfer.RowCounts;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.dump.Statement;
-import io.spg99.client.transfer.dump.Statement.Kind;
+import io.spg99.gateway.wire.SqlSplitter.Kind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class FileRows {
         int values = insert.indexOf("VALUES");
         known &= values > 0 && !insert.contains("SELECT") && !insert.contains("DO UPDATE");
         long rows = 1;
-        for (int i = values + 2; insert.has(i, ",") && insert.is(i + 1, Kind.PARENTHESES); i += 2) {
+        for (int i = values + 2; insert.has(i, ",") && insert.is(i + 1, Kind.PARENTHESIS); i += 2) {
             rows++;
         }
         add(insert, 2, rows);

@@ -5,7 +5,7 @@ import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.dump.Statement;
-import io.spg99.client.transfer.dump.Statement.Kind;
+import io.spg99.gateway.wire.SqlSplitter.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package io.spg99.client.transfer.file;
 
 import io.spg99.client.transfer.dump.Statement;
+import io.spg99.gateway.wire.SqlSplitter.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,7 +43,7 @@ final class NamedRoles {
     private static List<String> from(Statement statement, int first) {
         List<String> roles = new ArrayList<>();
         for (int i = first; i == first || statement.has(i - 1, ","); i += 2) {
-            boolean keyword = statement.is(i, Statement.Kind.WORD)
+            boolean keyword = statement.is(i, Kind.WORD)
                     && statement.value(i).matches("public|default|all|user|current_user|current_role|session_user");
             if (!keyword && !statement.value(i).isEmpty()) {
                 roles.add(statement.value(i));

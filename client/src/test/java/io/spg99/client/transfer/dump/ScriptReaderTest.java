@@ -175,7 +175,7 @@ class ScriptReaderTest {
                             "\"" + text.replace("\"", "\"\"") + "\"",
                             "$é1$" + text + "$é1$",
                             "$$" + text.replace("$", "$ ") + "$$",
-                            "--" + text.replace("\n", "") + "\n",
+                            "--" + text.replaceAll("[\r\n]", "") + pick("\n", "\r"),
                             blockComment(2),
                             pick("a$b$", "$1", "1-1", "a/b*c", "(())")))
                     .append(' ');

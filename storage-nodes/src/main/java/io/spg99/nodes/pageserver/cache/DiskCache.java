@@ -93,8 +93,7 @@ final class DiskCache {
 
     /** The cache has the data of all tenants, which PostgreSQL's user must not read. */
     private static Path createPrivate(Path directory) throws IOException {
-        return Files.createDirectories(
-                directory, DurableFiles.PRIVATE_DIRECTORY);
+        return Files.createDirectories(directory, DurableFiles.PRIVATE_DIRECTORY);
     }
 
     boolean contains(Chunk chunk) {

@@ -92,8 +92,7 @@ public final class Inspector {
         repairing.lock();
         try {
             FileTree.delete(directory);
-            Files.createDirectories(
-                    directory, DurableFiles.PRIVATE_DIRECTORY);
+            Files.createDirectories(directory, DurableFiles.PRIVATE_DIRECTORY);
             Repair.Result result =
                     new Repair(verifier.includingBranches(), tools(), timelines).run(allNodesAreCurrent.getAsBoolean());
             updateMarks(timelines, result.left(), key -> true);

@@ -132,10 +132,7 @@ public final class WalServer implements Closeable {
         try {
             Path file = socket.resolveSibling(SocketSecret.FILE);
             Files.deleteIfExists(file);
-            Files.write(
-                    Files.createFile(
-                            file, DurableFiles.PRIVATE_FILE),
-                    secret);
+            Files.write(Files.createFile(file, DurableFiles.PRIVATE_FILE), secret);
             return true;
         } catch (IOException e) {
             LOG.warn("cannot store the secret of the Unix socket, so only TLS is served: {}", e.toString());

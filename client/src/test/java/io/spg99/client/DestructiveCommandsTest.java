@@ -14,7 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A command that deletes something reaches only what its user has seen, and says what is lost. */
@@ -22,15 +22,11 @@ class DestructiveCommandsTest {
 
     private static final String UNTIL = "2030-01-08T00:00:00Z";
 
+    @AutoClose
     private final FakePlatform platform = new FakePlatform();
 
     DestructiveCommandsTest() throws IOException {
         platform.add("acme", "shop");
-    }
-
-    @AfterEach
-    void stop() {
-        platform.close();
     }
 
     private void keep(Json deleted) {

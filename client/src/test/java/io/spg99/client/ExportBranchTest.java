@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class ExportBranchTest {
@@ -25,16 +25,13 @@ class ExportBranchTest {
     private static final String LIST = "/v2/tenants/acme/dbs";
     private static final Duration SOON = Duration.ofMillis(1);
 
+    @AutoClose
     private final FakePlatform platform = new FakePlatform();
+
     private final ByteArrayOutputStream said = new ByteArrayOutputStream();
 
     ExportBranchTest() throws IOException {
         platform.add("acme", "shop");
-    }
-
-    @AfterEach
-    void stop() {
-        platform.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import static io.spg99.testing.rules.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -60,12 +61,6 @@ class JobsCommandTest {
                                 .with("time_zone", "Europe/Berlin")
                                 .with("items", jobs)
                                 .with("total", jobs.items().size())));
-    }
-
-    private static void assertContains(String text, String... parts) {
-        for (String part : parts) {
-            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
-        }
     }
 
     @Test

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,16 +25,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What a new user types, and what helps to find the right words. */
 class UsualGuessesTest {
 
+    @AutoClose
     private final FakePlatform platform = new FakePlatform();
 
     UsualGuessesTest() throws IOException {
         platform.add("acme", "shop", "blog");
         platform.add("other", "app");
-    }
-
-    @AfterEach
-    void stop() {
-        platform.close();
     }
 
     private Outcome run(String line) {

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Jdbc.execute;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -12,7 +13,6 @@ import io.spg99.tests.process.Metrics;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
@@ -47,8 +47,8 @@ class DatabaseLimitsIT {
     void givenLimits_thenTheyHoldAfterAHandoffAWakeAndARestoreAndInABranchUntilTheyAreRaised() throws Exception {
         send(201, "PUT", "limited", "{'max_storage_bytes':'15MB'}");
         try (Connection session = connect("limited")) {
-            run(session, "CREATE TABLE t (body text) WITH (autovacuum_enabled = off)");
-            run(session, LOAD);
+            execute(session, "CREATE TABLE t (body text) WITH (autovacuum_enabled = off)");
+            execute(session, LOAD);
             assertFull(session);
 
             send(202, "POST", "limited/scale", "{'profile':'L2'}");
@@ -70,10 +70,10 @@ class DatabaseLimitsIT {
             send(200, "PATCH", "limited", "{'max_storage_bytes':'none','max_wal_rate':'2MB/s'}");
             await().atMost(Limits.HANG)
                     .ignoreExceptions()
-                    .untilAsserted(() -> run(session, "CREATE TABLE u AS TABLE t"));
+                    .untilAsserted(() -> execute(session, "CREATE TABLE u AS TABLE t"));
 
             long began = System.nanoTime();
-            run(session, LOAD);
+            execute(session, LOAD);
             Duration took = Duration.ofNanos(System.nanoTime() - began);
             assertTrue(took.compareTo(Duration.ofSeconds(1)) >= 0, "took=" + took);
         }
@@ -95,14 +95,8 @@ class DatabaseLimitsIT {
         return DriverManager.getConnection(dev.jdbcUrl(name), dev.user(), dev.password());
     }
 
-    private static void run(Connection session, String sql) throws SQLException {
-        try (Statement statement = session.createStatement()) {
-            statement.execute(sql);
-        }
-    }
-
     private static void assertFull(Connection session) {
-        SQLException refused = assertThrows(SQLException.class, () -> run(session, "CREATE TABLE u AS TABLE t"));
+        SQLException refused = assertThrows(SQLException.class, () -> execute(session, "CREATE TABLE u AS TABLE t"));
         assertEquals("53100", refused.getSQLState(), refused.getMessage());
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Jdbc.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -23,7 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,8 @@ class DatabasesBySqlIT {
     private static final String STANDARD = ",postgres,template0,template1";
 
     private final DevProcess dev;
+
+    @AutoClose
     private final OwnTenant tenant;
 
     DatabasesBySqlIT(DevProcess dev) {
@@ -47,20 +50,9 @@ class DatabasesBySqlIT {
         this.tenant = OwnTenant.create(dev);
     }
 
-    @AfterEach
-    void deleteTenant() {
-        tenant.close();
-    }
-
     private static void assertFails(String sqlState, Connection connection, String sql) {
         SQLException error = assertThrows(SQLException.class, () -> execute(connection, sql), sql);
         assertEquals(sqlState, error.getSQLState(), error::toString);
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     private Connection connect(String database, String parameters, String user, String password) throws SQLException {

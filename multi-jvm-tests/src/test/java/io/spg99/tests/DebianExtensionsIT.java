@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Jdbc.execute;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,7 +22,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -122,12 +122,6 @@ class DebianExtensionsIT {
 
     private Connection connectReadOnly() throws SQLException {
         return DriverManager.getConnection(dev.jdbcUrl("app") + READ_ONLY, tenant.user(), tenant.password());
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     private static void assertRefused(String sqlState, Connection connection, String sql) {

@@ -1,5 +1,7 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Texts.assertContains;
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -20,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -492,15 +493,5 @@ class FollowIT {
     private static void assertFailure(Cli.Outcome outcome, String... parts) {
         assertEquals(1, outcome.exitCode(), outcome::toString);
         assertContains(outcome.err(), parts);
-    }
-
-    private static void assertContains(String text, String... parts) {
-        for (String part : parts) {
-            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
-        }
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Limits.HANG).until(condition);
     }
 }

@@ -1,9 +1,9 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
@@ -96,12 +96,6 @@ class ImportFileIT {
                                 Stream.of("db", "import", cli.name(database), "--from", file.toString()),
                                 Stream.of(options))
                         .toArray(String[]::new));
-    }
-
-    private static void assertContains(String text, String... parts) {
-        for (String part : parts) {
-            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
-        }
     }
 
     @Test

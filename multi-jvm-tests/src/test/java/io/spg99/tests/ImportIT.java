@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -67,12 +68,6 @@ class ImportIT {
         try (Connection old = source.connect(database);
                 Connection copy = cli.connect(database)) {
             assertEquals(Checksums.of(old), Checksums.of(copy));
-        }
-    }
-
-    private static void assertContains(String text, String... parts) {
-        for (String part : parts) {
-            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
         }
     }
 

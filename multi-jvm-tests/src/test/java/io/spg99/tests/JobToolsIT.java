@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -86,12 +87,6 @@ class JobToolsIT {
                                 SourceServer.shared(StockBuilds.TESTED).builds()),
                         arguments)
                 .good();
-    }
-
-    private static void assertContains(String text, String... parts) {
-        for (String part : parts) {
-            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
-        }
     }
 
     @Test

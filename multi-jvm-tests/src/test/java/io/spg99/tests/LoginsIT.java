@@ -1,5 +1,7 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,9 +17,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,7 +89,7 @@ class LoginsIT {
                         .getSQLState());
         assertEquals("u2100", whoLogsIn("u2100", "second"));
         try (Connection owner = owner()) {
-            assertEquals("2", ask(owner, "SELECT count(*) FROM visit WHERE who = 'u2100'"));
+            assertEquals("2", query(owner, "SELECT count(*) FROM visit WHERE who = 'u2100'"));
         }
     }
 
@@ -193,7 +193,7 @@ class LoginsIT {
             execute(owner, "CREATE USER app PASSWORD 'first'; CREATE USER leaver PASSWORD 'leaked'");
             execute(owner, "CREATE TABLE sale AS SELECT 9.49 AS amount");
             execute(owner, "BEGIN; CREATE TABLE paid (); PREPARE TRANSACTION 'pay'");
-            lsn = ask(owner, "SELECT pg_current_wal_lsn()");
+            lsn = query(owner, "SELECT pg_current_wal_lsn()");
             execute(owner, "COMMIT PREPARED 'pay'");
             execute(owner, "ALTER USER app PASSWORD 'second'; DROP USER leaver; CREATE USER later PASSWORD 'new'");
             execute(owner, "ALTER TABLE sale ALTER amount TYPE int");
@@ -256,7 +256,7 @@ class LoginsIT {
 
     private String whereLogsIn(String database, String user, String password) throws SQLException {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), user, password)) {
-            return ask(connection, "SELECT current_database()");
+            return query(connection, "SELECT current_database()");
         }
     }
 
@@ -272,21 +272,7 @@ class LoginsIT {
     private String whoLogsIn(String role, String password) throws SQLException {
         try (Connection connection =
                 DriverManager.getConnection(dev.jdbcUrl(NAME), role + "." + dev.user(), password)) {
-            return ask(connection, "SELECT current_user");
-        }
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
-    }
-
-    private static String ask(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(sql)) {
-            assertTrue(rows.next());
-            return rows.getString(1);
+            return query(connection, "SELECT current_user");
         }
     }
 }

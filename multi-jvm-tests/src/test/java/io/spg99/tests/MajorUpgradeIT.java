@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -552,10 +553,6 @@ class MajorUpgradeIT {
                         record -> !record.path("state").asText("running").equals("running"));
         assertEquals("succeeded", operation.path("state").asText(), operation::toString);
         return operation;
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).until(condition);
     }
 
     private SnapshotStore snapshots(String database) {

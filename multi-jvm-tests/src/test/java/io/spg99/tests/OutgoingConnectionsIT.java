@@ -16,7 +16,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -30,16 +30,13 @@ class OutgoingConnectionsIT {
     private static final String FROM_APP = "{\"from\": {\"database\": \"app\"}}";
 
     private final DevProcess dev;
+
+    @AutoClose
     private final OwnTenant tenant;
 
     OutgoingConnectionsIT(DevProcess dev) {
         this.dev = dev;
         this.tenant = OwnTenant.create(dev);
-    }
-
-    @AfterEach
-    void deleteTenant() {
-        tenant.close();
     }
 
     /** The foreign table {@code far} of a copy of {@code app} is the table {@code entry} of {@code app} itself. */

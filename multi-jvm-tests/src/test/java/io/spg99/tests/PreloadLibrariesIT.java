@@ -11,7 +11,7 @@ import io.spg99.tests.process.DevProcess;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -24,16 +24,13 @@ class PreloadLibrariesIT {
             "SELECT count(*) FROM pg_settings WHERE name = 'auto_explain.log_min_duration'";
 
     private final DevProcess dev;
+
+    @AutoClose
     private final OwnTenant tenant;
 
     PreloadLibrariesIT(DevProcess dev) {
         this.dev = dev;
         this.tenant = OwnTenant.create(dev);
-    }
-
-    @AfterEach
-    void deleteTenant() {
-        tenant.close();
     }
 
     private void choose(String libraries) {

@@ -1,8 +1,9 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.Slow;
@@ -10,9 +11,7 @@ import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -53,20 +52,6 @@ class ReadDsnIT {
     private Connection reader(String poolMode) throws SQLException {
         return DriverManager.getConnection(
                 dev.jdbcUrl(name + ".read") + "&options=-c%20spg99.pool_mode=" + poolMode, dev.user(), dev.password());
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
-    }
-
-    private static String query(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(sql)) {
-            assertTrue(row.next());
-            return row.getString(1);
-        }
     }
 
     private void allowReplicas(int count) {

@@ -21,7 +21,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +81,7 @@ class RecipesIT {
     private static Path directory;
     private static LocalPostgres stock;
 
+    @AutoClose
     private final OwnTenant tenant;
 
     RecipesIT(DevProcess dev) {
@@ -109,11 +110,6 @@ class RecipesIT {
     static void stopStock() throws IOException {
         stock.close();
         FileTree.delete(directory);
-    }
-
-    @AfterEach
-    void deleteTenant() {
-        tenant.close();
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Jdbc.execute;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.tests.StockRoles.APP;
 import static io.spg99.tests.StockRoles.MANAGER;
@@ -332,12 +333,6 @@ final class RoleComparison implements AutoCloseable {
         } catch (SQLException e) {
             String state = Objects.requireNonNullElse(e.getSQLState(), "");
             return state.startsWith("28") ? WRONG_PASSWORD : state.equals(DENIED) ? state : e.toString();
-        }
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
         }
     }
 

@@ -11,7 +11,7 @@ import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -23,6 +23,8 @@ class SchemaDiffIT {
 
     private final DevProcess dev;
     private final Cli cli;
+
+    @AutoClose
     private final ScratchDatabases databases;
 
     SchemaDiffIT(DevProcess dev) throws IOException {
@@ -34,11 +36,6 @@ class SchemaDiffIT {
     @BeforeAll
     static void requirePgDump() {
         assumeTrue(Files.exists(InstalledTools.directory("bin").resolve("pg_dump")), "needs pg_dump: run .ci/install");
-    }
-
-    @AfterEach
-    void deleteDatabases() {
-        databases.close();
     }
 
     private JsonNode diff(String database, String query, int status) {

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -19,9 +20,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -219,10 +218,6 @@ class SlotsIT {
 
     private JsonNode awaitDatabase(Predicate<JsonNode> wanted) {
         return dev.api().awaitDatabase("demo", "app", Limits.HANG, wanted);
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Limits.HANG).until(condition);
     }
 
     private Connection connect(String database) throws SQLException {

@@ -19,7 +19,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -30,17 +30,14 @@ class TableRestoreIT {
 
     private final DevProcess dev;
     private final Cli cli;
+
+    @AutoClose
     private final ScratchDatabases databases;
 
     TableRestoreIT(DevProcess dev) throws IOException {
         this.dev = dev;
         this.cli = new Cli(dev);
         this.databases = new ScratchDatabases(dev);
-    }
-
-    @AfterEach
-    void deleteDatabases() {
-        databases.close();
     }
 
     private JsonNode start(String database, Map<String, ?> body) {

@@ -8,17 +8,13 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class PatchGateTest {
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create();
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
 
     @Test
     void givenAStorageNodeOfThePreviousRelease_whenItAsksUnderAnyOfItsKeys_thenItMayGoOn() {

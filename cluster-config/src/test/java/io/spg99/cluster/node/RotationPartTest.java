@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -64,10 +65,6 @@ class RotationPartTest {
     @AfterEach
     void stop() {
         systems.forEach(ActorSystem::terminate);
-    }
-
-    private static <T> T get(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     private static Status complete(Supplier<CompletionStage<Status>> request) {

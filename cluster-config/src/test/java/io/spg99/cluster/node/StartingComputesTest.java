@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import static io.spg99.cluster.node.NodeFixtures.memberSettings;
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -37,7 +37,7 @@ class StartingComputesTest {
     @AfterEach
     void stop() {
         systems.forEach(ActorSystem::terminate);
-        systems.forEach(system -> result(system.getWhenTerminated()));
+        systems.forEach(system -> get(system.getWhenTerminated()));
     }
 
     private ActorSystem<?> startMember() {
@@ -58,39 +58,35 @@ class StartingComputesTest {
                 .count();
     }
 
-    private static <T> T result(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
-    }
-
     @Test
     void givenAMemberThatTakesNoPartInSharding_thenTheCoordinatorIsReportedAsSilentUntilThatMemberJoins() {
         ShardedDatabases first = ShardedDatabases.join(startMember());
-        Awaitility.await().until(() -> result(first.coordinatorAnswers()));
+        Awaitility.await().until(() -> get(first.coordinatorAnswers()));
         ActorSystem<?> starting = startMember();
 
         AtomicInteger asked = new AtomicInteger();
         Awaitility.await().until(() -> {
             // A new database needs a shard, which the coordinator must store on a majority: both members.
-            result(first.describe("d" + asked.incrementAndGet()).handle((reply, failure) -> true));
-            return !result(first.coordinatorAnswers());
+            get(first.describe("d" + asked.incrementAndGet()).handle((reply, failure) -> true));
+            return !get(first.coordinatorAnswers());
         });
         assertTrue(first.unanswered().contains("d1"));
 
         ShardedDatabases.join(starting);
-        Awaitility.await().until(() -> result(first.coordinatorAnswers()));
+        Awaitility.await().until(() -> get(first.coordinatorAnswers()));
     }
 
     @Test
     void givenOneOfThreeMembersThatDoesNotAnswerTheCoordinator_thenADatabaseStillGetsAShard() {
         List<ShardedDatabases> regions =
                 List.of(ShardedDatabases.join(startMember()), ShardedDatabases.join(startMember()));
-        Awaitility.await().until(() -> result(regions.getFirst().coordinatorAnswers()));
+        Awaitility.await().until(() -> get(regions.getFirst().coordinatorAnswers()));
         startMember();
 
-        result(regions.getFirst().describe("d1").handle((reply, failure) -> true));
+        get(regions.getFirst().describe("d1").handle((reply, failure) -> true));
 
         Awaitility.await()
                 .until(() -> regions.stream()
-                        .anyMatch(region -> result(region.local()).actors().containsValue(Set.of("d1"))));
+                        .anyMatch(region -> get(region.local()).actors().containsValue(Set.of("d1"))));
     }
 }

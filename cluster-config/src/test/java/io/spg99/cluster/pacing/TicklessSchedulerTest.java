@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.Scheduler;
 import org.apache.pekko.event.NoLogging;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import scala.concurrent.ExecutionContext;
 
@@ -31,15 +31,12 @@ class TicklessSchedulerTest {
     private static final ExecutionContext DIRECTLY = ExecutionContext.fromExecutor(Runnable::run);
 
     private final BlockingQueue<String> fired = new LinkedBlockingQueue<>();
+
+    @AutoClose
     private final TicklessScheduler scheduler = new TicklessScheduler(
             ConfigFactory.parseString("pekko.scheduler.tick-duration = 1ms"),
             NoLogging.getInstance(),
             Thread.ofPlatform().daemon().factory());
-
-    @AfterEach
-    void close() {
-        scheduler.close();
-    }
 
     private Cancellable once(Duration delay, String name) {
         return scheduler.scheduleOnce(delay, () -> fired.add(name), DIRECTLY);

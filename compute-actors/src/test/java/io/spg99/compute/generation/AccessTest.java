@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,12 +35,8 @@ import org.postgresql.Driver;
 @Slow.Sql
 class AccessTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     private static void refused(
             String state, WriterAddress writer, TlsIdentity identity, String database, String role) {

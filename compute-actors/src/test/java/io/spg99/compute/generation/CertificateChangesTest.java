@@ -17,18 +17,14 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** PostgreSQL servers follow the node's certificate files without a restart. */
 class CertificateChangesTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     @Test
     void givenRunningAndSpareServer_whenTheCaChangesAndACertificateIsRevoked_thenBothFollow() throws Exception {

@@ -23,8 +23,8 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 @Slow.Control
 class CommitProbeTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private TestDatabase database;
@@ -52,11 +53,6 @@ class CommitProbeTest {
         agent.close();
         generation.actor.tell(GenerationCommand.Kill.INSTANCE);
         generation.await(GenerationEvent.Ended.class);
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     private String value(String query) throws SQLException {

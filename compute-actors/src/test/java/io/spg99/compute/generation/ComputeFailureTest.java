@@ -36,19 +36,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What can go wrong with a generation, and that nothing is left of it. */
 @Slow.Control
 class ComputeFailureTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     private static void assertNothingLeft(TestDatabase database, int generation) {
         Path directory = database.run.resolve(database.id);

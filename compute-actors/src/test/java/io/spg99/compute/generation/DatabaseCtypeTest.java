@@ -17,12 +17,13 @@ import java.sql.Statement;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Databases that know ASCII letters only, as older base images made them. */
 class DatabaseCtypeTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private static final String CTYPE = "SELECT datctype FROM pg_database WHERE datname = current_database()";
@@ -36,11 +37,6 @@ class DatabaseCtypeTest {
 
     DatabaseCtypeTest() throws Exception {
         database = new TestDatabase(KIT);
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

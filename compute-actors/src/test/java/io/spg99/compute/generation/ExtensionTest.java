@@ -14,18 +14,14 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What a tenant finds in the extension spg99. */
 class ExtensionTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     @Test
     void givenTenant_whenAskingTheExtension_thenItSaysWhatTheAgentKnows() throws Exception {

@@ -17,12 +17,13 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What happens to a hosted generation whose owner goes away. */
 class GenerationHostTest implements GenerationHost.Listener {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(ManualTime.config());
 
     private final TestProbe<GenerationEvent> owner = KIT.createTestProbe();
@@ -31,11 +32,6 @@ class GenerationHostTest implements GenerationHost.Listener {
     private final AtomicReference<Set<HostedRun>> hosted = new AtomicReference<>(Set.of());
     private final ActorRef<GenerationHost.Request> host =
             KIT.spawn(GenerationHost.create((spec, events) -> generation(events), Optional.of(this)));
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     @Override
     public void onChanged(Set<HostedRun> runs) {

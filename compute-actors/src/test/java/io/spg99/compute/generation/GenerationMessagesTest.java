@@ -33,13 +33,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Everything that a Database actor and a generation on another node say to each other comes back the same from CBOR. */
 public class GenerationMessagesTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
+
     private static final Lsn END = Lsn.parse("FFFFFFFF/FFFFFFF8");
     static final TimelineBase BASE = new TimelineBase(
             new TimelineId("00112233445566778899aabbccddeeff"), -5, 1 << 22, new Lsn(0x3000000), new byte[] {0, -1, 7});
@@ -87,11 +89,6 @@ public class GenerationMessagesTest {
                 writer,
                 failures,
                 Optional.of(Instant.ofEpochSecond(1_800_000_000, 123_456_000)));
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private static <T extends ComputeMessage> T copy(T message) {

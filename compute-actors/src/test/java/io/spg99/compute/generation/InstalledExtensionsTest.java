@@ -20,12 +20,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Extensions that come with a PostgreSQL that an operator has installed. */
 class InstalledExtensionsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private final TestDatabase database;
@@ -52,11 +53,6 @@ class InstalledExtensionsTest {
     private PostgresBinaries open() throws IOException {
         return InstalledPostgres.open(
                 home, PostgresMajor.BUNDLED, database.platform.directory("binaries"), database.platform.user());
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

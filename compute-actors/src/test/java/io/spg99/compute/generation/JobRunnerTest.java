@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A writer's scheduled jobs, with the platform's libraries. The test is the Database actor and the catalog. */
@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 @Ci
 class JobRunnerTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     /** No generation sends this: it marks the end of a statement among the events. */
@@ -50,11 +51,6 @@ class JobRunnerTest {
     private long orders;
 
     JobRunnerTest() throws Exception {}
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     /** Runs a statement as the owner, answers what the writer reports meanwhile, and returns the first warning. */
     private String execute(String sql) throws Exception {

@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 @Slow.Sql
 class MaintenanceTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     /** When the agent analyzes this table, its index expression sends 100 MB of messages and then never ends. */
@@ -55,11 +56,6 @@ class MaintenanceTest {
     @AfterEach
     void stop() throws InterruptedException {
         assertTrue(generation.stop().orderly());
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

@@ -16,13 +16,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The name, the locale and the owner's attributes that a writer gives its database. */
 @Slow.Control
 class ManagedConfigurationTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private static final String WORDS = """
@@ -38,11 +39,6 @@ class ManagedConfigurationTest {
 
     ManagedConfigurationTest() throws Exception {
         database = new TestDatabase(KIT);
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.postgresql.util.PSQLException;
@@ -31,6 +31,7 @@ import org.postgresql.util.PSQLException;
 @Ci
 class OwnerTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private static final List<String> EXTENSIONS = List.of(
@@ -105,11 +106,6 @@ class OwnerTest {
 
     OwnerTest() throws Exception {
         database = new TestDatabase(KIT);
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

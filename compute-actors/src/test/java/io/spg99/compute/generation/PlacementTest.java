@@ -21,13 +21,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Which node a generation goes to, with nodes that are known by what they were asked to begin. */
 class PlacementTest {
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create();
+
     private final TestProbe<GenerationEvent> owner = kit.createTestProbe();
     private final TestProbe<GenerationSpec> here = kit.createTestProbe();
     private final List<TestProbe<GenerationHost.Begin>> others = new ArrayList<>();
@@ -52,11 +54,6 @@ class PlacementTest {
             },
             spec -> false,
             node -> Optional.empty());
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
 
     private Behavior<GenerationCommand> beginHere(GenerationSpec spec, ActorRef<GenerationEvent> events) {
         here.getRef().tell(spec);

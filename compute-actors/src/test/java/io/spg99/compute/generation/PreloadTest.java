@@ -22,12 +22,13 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The rules for a database's preloaded libraries, with those that the bundled PostgreSQL has. */
 class PreloadTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private final TestDatabase database = TestDatabase.onBundledBuild(KIT);
@@ -35,11 +36,6 @@ class PreloadTest {
     PreloadTest() throws IOException {
         database.settings =
                 database.settings.withLibraries(List.of("auto_explain", "pg_prewarm", "plpgsql", "own_wal", "absent"));
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     private static void assertDenied(Connection connection, String sql) {

@@ -16,13 +16,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What stands for a generation on another node, and what owns it there. */
 class RemoteGenerationTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(ManualTime.config());
+
     private static final GenerationEvent ENDED = new GenerationEvent.Ended(5, true, "stopped on request");
 
     private final ManualTime time = ManualTime.get(KIT.system());
@@ -34,11 +36,6 @@ class RemoteGenerationTest {
 
     private final ActorRef<GenerationCommand> remote = KIT.spawn(RemoteGeneration.create(
             GenerationMessagesTest.spec("db1", 5, OptionalInt.of(4), 0), host.getRef(), owner.getRef()));
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     private void timePasses(Duration step) {
         IdleActors.moveTime(KIT.system().executionContext(), () -> time.timePasses(step));

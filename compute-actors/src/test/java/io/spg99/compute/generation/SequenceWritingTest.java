@@ -15,18 +15,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Writing the values of sequences while another session still changes the catalog. */
 class SequenceWritingTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     @Test
     void givenASequenceThatIsDroppedOrRenamedMeanwhile_whenValuesAreWritten_thenTheOthersAreWritten() throws Exception {

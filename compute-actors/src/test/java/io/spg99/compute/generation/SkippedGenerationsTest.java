@@ -11,7 +11,7 @@ import io.spg99.testing.rules.Slow;
 import java.nio.file.Files;
 import java.sql.Connection;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** After skipped numbers, PostgreSQL's recovery target is a generation that never ran and has no WAL file. */
@@ -19,12 +19,8 @@ import org.junit.jupiter.api.Test;
 @AlsoOnPostgres18
 class SkippedGenerationsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     @Test
     void givenPreparedTransactions_whenTheWalEndsAtOrInsideASegment_thenTheNextWriterCommitsThem() throws Exception {

@@ -23,8 +23,8 @@ import java.util.concurrent.FutureTask;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -33,6 +33,7 @@ import org.junit.jupiter.api.function.Executable;
 @Slow.Sql
 class SlotRightsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT =
             ActorTestKit.create(ConfigFactory.parseString("spg99.compute.slots.max-age = 500")
                     .withFallback(ConfigFactory.load("application-test")));
@@ -56,11 +57,6 @@ class SlotRightsTest {
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
         generation.await(GenerationEvent.Ended.class);
         generation.advance();
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

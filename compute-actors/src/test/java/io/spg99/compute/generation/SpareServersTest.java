@@ -16,17 +16,13 @@ import java.sql.Connection;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class SpareServersTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     private static ProcessHandle waiting(ComputeNode node) {
         return await("a server waits")

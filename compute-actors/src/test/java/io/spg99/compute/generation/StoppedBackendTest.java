@@ -21,14 +21,15 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A backend of the agent gets SIGSTOP. Its step reaches the limit, and is repeated in a new session. */
 @Slow.Control
 class StoppedBackendTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private final TestDatabase database = new TestDatabase(KIT);
@@ -47,11 +48,6 @@ class StoppedBackendTest {
     void end() {
         generation.actor.tell(GenerationCommand.Kill.INSTANCE);
         generation.await(GenerationEvent.Ended.class);
-    }
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
     }
 
     @Test

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The parameter spg99.durable_unlogged_tables. PostgresBuildsIT has the replay of unlogged sequences. */
 class UnloggedTablesTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private static final String UNLOGGED =
@@ -48,11 +49,6 @@ class UnloggedTablesTest {
             "ALTER TABLE copied ADD note text, SET UNLOGGED",
             "ALTER SEQUENCE ticket SET UNLOGGED",
             "ALTER TABLE copied ADD id int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME dumped UNLOGGED)");
-
-    @AfterAll
-    static void stopKit() {
-        KIT.shutdownTestKit();
-    }
 
     @Test
     void givenANewDatabase_whenRelationsAreDeclaredUnlogged_thenTheyAreLoggedAndKeepTheirData() throws Exception {

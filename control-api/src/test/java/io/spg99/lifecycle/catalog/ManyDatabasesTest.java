@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -107,10 +108,6 @@ class ManyDatabasesTest {
     @AfterAll
     static void close() {
         catalog.close();
-    }
-
-    private static <T> T get(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     private static void run(String text) {

@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
 import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -21,17 +22,15 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.testing.rules.MutableClock;
 import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Measurements, usage and plans on a real PostgreSQL 17. */
@@ -49,46 +48,22 @@ class MeterRowsTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final Instant START = Instant.parse("2026-12-18T06:00:00Z");
 
-    private static final class TestClock extends Clock {
-        private volatile Instant now = START;
-
-        @Override
-        public Instant instant() {
-            return now;
-        }
-
-        @Override
-        public ZoneId getZone() {
-            return ZoneOffset.UTC;
-        }
-
-        @Override
-        public Clock withZone(ZoneId zone) {
-            return this;
-        }
-    }
-
-    private final TestClock clock = new TestClock();
+    private final MutableClock clock = new MutableClock();
     private final String url;
+
+    @AutoClose
     private final Catalog catalog;
+
     private long number;
 
     MeterRowsTest() throws SQLException {
+        clock.set(START);
         url = TestPostgres.freshDatabase();
         catalog = Catalog.open(
                 catalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
                 new MasterKey(new byte[MasterKey.BYTES], RANDOM),
                 RANDOM,
                 clock);
-    }
-
-    @AfterEach
-    void close() {
-        catalog.close();
-    }
-
-    private static <T> T get(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     private void run(String statement) throws SQLException {
@@ -182,7 +157,7 @@ class MeterRowsTest {
                             List.of(measured(second, awake(second).with(Figure.MEMORY_BYTES, 1000 - second))),
                             List.of())));
         }
-        clock.now = START.plusSeconds(179);
+        clock.set(START.plusSeconds(179));
         assertEquals(18, points("1h").size());
         assertEquals(6, points("2h").size());
         List<MeterRows.Point> minutes = points("6h");
@@ -201,7 +176,7 @@ class MeterRowsTest {
     void anIdleCatalogCommitsEveryFiveMinutes() throws SQLException {
         List<Long> minutes = new ArrayList<>();
         for (int minute : List.of(0, 4, 5, 9)) {
-            clock.now = START.plus(Duration.ofMinutes(minute));
+            clock.set(START.plus(Duration.ofMinutes(minute)));
             get(catalog.metrics().tidy());
             try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
                 Instant written = Queries.query(
@@ -218,12 +193,12 @@ class MeterRowsTest {
     @Test
     void oldStepsAreForgottenMinutesLater() {
         get(catalog.metrics().write(batch(List.of(measured(0, awake(1))), List.of())));
-        clock.now = START.plus(Duration.ofHours(25));
+        clock.set(START.plus(Duration.ofHours(25)));
         get(catalog.metrics().tidy());
         assertEquals(1, points("7d").size());
-        clock.now = START.plus(Duration.ofDays(31));
+        clock.set(START.plus(Duration.ofDays(31)));
         get(catalog.metrics().tidy());
-        clock.now = START.plusSeconds(60);
+        clock.set(START.plusSeconds(60));
         assertEquals(List.of(), points("1h"));
         assertEquals(List.of(), points("6h"));
     }
@@ -268,10 +243,10 @@ class MeterRowsTest {
         use(shop.databaseId(), 0.25, 100);
         use(shop.databaseId(), 0.25, 100);
         use(blog.databaseId(), 2, 0);
-        clock.now = START.plus(Duration.ofHours(2));
+        clock.set(START.plus(Duration.ofHours(2)));
         get(catalog.metrics().tidy()); // nothing has changed: no row
         get(catalog.databases().remove(shop.databaseId()));
-        clock.now = START.plus(Duration.ofHours(4));
+        clock.set(START.plus(Duration.ofHours(4)));
         use(blog.databaseId(), 1, 0);
 
         UsageRows.Usage all = get(catalog.usage().read(Optional.empty(), START, START.plus(Duration.ofHours(4))));
@@ -307,11 +282,11 @@ class MeterRowsTest {
     void aDeletedDatabaseIsListedOnlyUntilItsLastUsage() {
         DatabaseSpec shop = database(get(catalog.tenants().create("acme")).tenant(), "shop");
         get(catalog.databases().remove(shop.databaseId()));
-        clock.now = START.plus(Duration.ofHours(1));
+        clock.set(START.plus(Duration.ofHours(1)));
         use(shop.databaseId(), 0.25, 0);
         Instant end = START.plus(Duration.ofDays(1));
 
-        UsageRows.Usage last = get(catalog.usage().read(Optional.empty(), clock.now, end));
+        UsageRows.Usage last = get(catalog.usage().read(Optional.empty(), clock.instant(), end));
         UsageRows.Usage later = get(catalog.usage().read(Optional.empty(), START.plus(Duration.ofHours(2)), end));
 
         assertEquals(0.25, last.databases().getFirst().cuHours());
@@ -356,7 +331,7 @@ class MeterRowsTest {
         assertEquals(Optional.empty(), catalog.usage().exhausted());
         get(catalog.usage().choose(Plan.TRIAL));
         assertTrue(catalog.usage().exhausted().isPresent());
-        clock.now = Instant.parse("2027-01-01T00:00:00Z");
+        clock.set(Instant.parse("2027-01-01T00:00:00Z"));
         get(catalog.metrics().tidy());
         assertEquals(Optional.empty(), catalog.usage().exhausted());
         use("db1", 0, 5L << 30);

@@ -2,13 +2,13 @@ package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.testing.rules.Jdbc.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.lifecycle.postgres.TestPostgres;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,12 +27,6 @@ class MigrationsTest {
 
     private static Connection emptyDatabase() throws SQLException {
         return DriverManager.getConnection(TestPostgres.freshDatabase(), "postgres", "");
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     /** Earlier releases have recorded versions but no names, and any of them may have been killed between two scripts. */

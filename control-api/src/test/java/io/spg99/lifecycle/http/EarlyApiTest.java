@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Before there is a catalog nodes can join, and everything else is told to wait. */
@@ -28,6 +28,8 @@ class EarlyApiTest {
 
     private static final String KEY = "spg99_first";
     private static final EarlyTokens TOKENS = new EarlyTokens(Clock.systemUTC());
+
+    @AutoClose
     private static final TestApi API = serve();
 
     private static TestApi serve() {
@@ -52,11 +54,6 @@ class EarlyApiTest {
                         .join(),
                 HttpClient.newHttpClient(),
                 KEY);
-    }
-
-    @AfterAll
-    static void stop() {
-        API.close();
     }
 
     private static int join(String token) {

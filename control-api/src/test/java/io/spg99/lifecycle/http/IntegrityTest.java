@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -39,10 +39,6 @@ class IntegrityTest {
         SERVICES.catalog().close();
     }
 
-    private static <T> T await(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
-    }
-
     private static String create(String tenant) {
         assertEquals(
                 201,
@@ -58,16 +54,16 @@ class IntegrityTest {
     void aRepairThatIsRequestedDuringAVerificationStillRuns() {
         String shop = create("queue");
         assertEquals("verifying", API.post(shop + "/verify", "").text("state"));
-        Claim verify = await(ROWS.claimRequested()).orElseThrow();
-        assertEquals(Optional.empty(), await(ROWS.claimRequested()));
+        Claim verify = get(ROWS.claimRequested()).orElseThrow();
+        assertEquals(Optional.empty(), get(ROWS.claimRequested()));
         assertEquals("repairing", API.post(shop + "/repair", "").text("state"));
         assertEquals("repairing", API.post(shop + "/verify", "").text("state"));
 
-        await(ROWS.complete(verify, INTACT, DAY));
+        get(ROWS.complete(verify, INTACT, DAY));
         assertEquals("repairing", API.get(shop + "/integrity").text("state"));
-        Claim repair = await(ROWS.claimRequested()).orElseThrow();
+        Claim repair = get(ROWS.claimRequested()).orElseThrow();
         assertEquals(Mode.REPAIR, repair.mode());
-        await(ROWS.fail(repair, "no Pageserver", DAY));
+        get(ROWS.fail(repair, "no Pageserver", DAY));
         TestApi.Answer report = API.get(shop + "/integrity");
         assertEquals(
                 List.of("idle", "verify", "no Pageserver"),
@@ -77,18 +73,18 @@ class IntegrityTest {
     @Test
     void eachDatabaseIsDueOnceAfterAnIntervalAndASlowScrubHidesNoLaterReport() {
         String shop = create("due");
-        assertEquals(Optional.empty(), await(ROWS.claimDue(DAY)));
+        assertEquals(Optional.empty(), get(ROWS.claimDue(DAY)));
         Map<String, Claim> claims = new HashMap<>();
-        Optional<Claim> claim = await(ROWS.claimDue(Duration.ZERO));
+        Optional<Claim> claim = get(ROWS.claimDue(Duration.ZERO));
         while (claim.isPresent()) {
             assertEquals(null, claims.put(claim.get().database().tenant(), claim.get()));
-            claim = await(ROWS.claimDue(Duration.ZERO));
+            claim = get(ROWS.claimDue(Duration.ZERO));
         }
         assertTrue(claims.keySet().containsAll(List.of("due", IntegrityRows.SYSTEM.tenant())), claims::toString);
 
         API.post(shop + "/repair", "");
-        await(ROWS.complete(await(ROWS.claimRequested()).orElseThrow(), INTACT, DAY));
-        await(ROWS.complete(Objects.requireNonNull(claims.get("due")), DAMAGED, DAY));
+        get(ROWS.complete(get(ROWS.claimRequested()).orElseThrow(), INTACT, DAY));
+        get(ROWS.complete(Objects.requireNonNull(claims.get("due")), DAMAGED, DAY));
         assertEquals("0", API.get(shop + "/integrity").text("damaged"));
     }
 
@@ -97,7 +93,7 @@ class IntegrityTest {
         String shop = create("damaged");
         create("other");
         API.post(shop + "/verify", "");
-        await(ROWS.complete(await(ROWS.claimRequested()).orElseThrow(), DAMAGED, DAY));
+        get(ROWS.complete(get(ROWS.claimRequested()).orElseThrow(), DAMAGED, DAY));
         assertEquals(
                 "layer",
                 API.get("/v2/damage").json().at("/items/0/damage/0/kind").asText());
@@ -109,7 +105,7 @@ class IntegrityTest {
         assertEquals(403, other.get("/v2/system-database/integrity").status());
         assertEquals(403, other.post("/v2/system-database/repair", "").status());
 
-        await(SERVICES.catalog().databases().remove(API.get(shop + "/integrity").text("database_id")));
+        get(SERVICES.catalog().databases().remove(API.get(shop + "/integrity").text("database_id")));
         assertEquals("0", API.get("/v2/damage").text("total"));
     }
 }

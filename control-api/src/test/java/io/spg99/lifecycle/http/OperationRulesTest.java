@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.role.RoleCatalog;
@@ -234,10 +235,6 @@ class OperationRulesTest {
     static void stop() {
         API.close();
         SERVICES.catalog().close();
-    }
-
-    private static <T> T get(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     private static From from(String database) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -42,10 +42,6 @@ class OperationsTest {
     static void stop() {
         API.close();
         SERVICES.catalog().close();
-    }
-
-    private static <T> T await(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     private static DatabaseSpec create(String tenant, String fields) {
@@ -69,7 +65,7 @@ class OperationsTest {
             long sequence,
             Optional<OperationReport.Ended> afterStart,
             LongOperation... changed) {
-        await(SERVICES.catalog()
+        get(SERVICES.catalog()
                 .databases()
                 .project(
                         DatabaseView.of(database, "stopped", Instant.now()),
@@ -119,7 +115,7 @@ class OperationsTest {
         report(shop, 7, Optional.empty(), running.ended(State.SUCCEEDED, Optional.empty(), Instant.now()));
 
         report(shop, 7, Optional.empty(), running);
-        await(SERVICES.catalog().databases().remove(shop.databaseId()));
+        get(SERVICES.catalog().databases().remove(shop.databaseId()));
         report(shop, 8, Optional.empty(), restore(shop, "a3"));
 
         assertEquals("succeeded null [feed]", outcome("a1"));
@@ -161,7 +157,7 @@ class OperationsTest {
                         .map(OperationsTest::outcome)
                         .toList());
         IntegrityRows rows = SERVICES.catalog().integrity();
-        await(rows.fail(await(rows.claimRequested()).orElseThrow(), "no Pageserver", Duration.ofDays(1)));
+        get(rows.fail(get(rows.claimRequested()).orElseThrow(), "no Pageserver", Duration.ofDays(1)));
         assertEquals("failed no Pageserver []", outcome(verification));
     }
 
@@ -214,8 +210,8 @@ class OperationsTest {
                 Optional.of(new OperationReport.Ended(
                         Set.of("d1"), Map.of("d2", "it was cancelled"), Map.of(), Set.of("d2"))));
         IntegrityRows rows = SERVICES.catalog().integrity();
-        IntegrityRows.Claim claim = await(rows.claimRequested()).orElseThrow();
-        assertTrue(await(rows.isRequested(claim.database(), claim.mode())));
+        IntegrityRows.Claim claim = get(rows.claimRequested()).orElseThrow();
+        assertTrue(get(rows.isRequested(claim.database(), claim.mode())));
 
         assertEquals(403, cancel(scaler, "d2").status());
         assertEquals(200, cancel(API, "d2").status());
@@ -224,7 +220,7 @@ class OperationsTest {
                 cancel(API, "d1").text("message"));
         assertEquals("cancelled", cancel(scaler, verification).text("state"));
 
-        assertFalse(await(rows.isRequested(claim.database(), claim.mode())));
+        assertFalse(get(rows.isRequested(claim.database(), claim.mode())));
         Awaitility.await("the audit log")
                 .until(() -> API.get("/v2/audit?tenant=stop").body().contains(verification));
     }
@@ -245,15 +241,15 @@ class OperationsTest {
         DatabaseSpec shop = create("tables", "");
         TableRestoreRows rows = SERVICES.catalog().tableRestores();
         TableRestore late = TableRestore.begun("e2", "sale", "branch");
-        await(rows.write(shop.databaseId(), TableRestore.begun("e1", "sale", "branch")));
-        await(rows.write(shop.databaseId(), late));
-        assertTrue(await(rows.beginCommit("e2")));
-        await(rows.write(shop.databaseId(), late));
+        get(rows.write(shop.databaseId(), TableRestore.begun("e1", "sale", "branch")));
+        get(rows.write(shop.databaseId(), late));
+        assertTrue(get(rows.beginCommit("e2")));
+        get(rows.write(shop.databaseId(), late));
 
         assertEquals(200, cancel(API, "e1").status());
         assertEquals(409, cancel(API, "e2").status());
 
-        assertFalse(await(rows.beginCommit("e1")));
+        assertFalse(get(rows.beginCommit("e1")));
         assertEquals("failed", API.get(path(shop) + "/table-restores/e1").text("state"));
     }
 
@@ -273,7 +269,7 @@ class OperationsTest {
                         .post("/v2/tenants/own/dbs", "{\"name\":\"pr\",\"from\":{\"database\":\"shop\"}}")
                         .text("id"));
         report(branch, 5, Optional.empty(), restore(branch, "c3"));
-        await(SERVICES.catalog().databases().remove(branch.databaseId()));
+        get(SERVICES.catalog().databases().remove(branch.databaseId()));
 
         assertEquals("cancelled", branchKey.get("/v2/operations/c3").text("state"));
         assertEquals(400, API.get("/v2/operations?database=own/%00").status());

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -129,10 +130,6 @@ class PostgresVersionsTest {
     private static void assertRefused(int status, String method, String path, String body, String words) {
         String message = send(status, method, path, body).text("message");
         assertTrue(message.contains(words), message);
-    }
-
-    private static <T> T get(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     private static Optional<String> buildOfNew(String name, String body) {

@@ -23,19 +23,16 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The conversation between a node and the control nodes. */
 class SiblingClientTest {
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create();
-    private final SiblingClient client = new SiblingClient(kit.system());
 
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
+    private final SiblingClient client = new SiblingClient(kit.system());
 
     private static SiblingRequest request(String id, String caller, Kind kind) {
         return new SiblingRequest(id, caller, kind, "", Map.of());

@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.signin.TestProvider.ABSENT;
 import static io.spg99.lifecycle.signin.TestProvider.AUDIENCE;
 import static io.spg99.lifecycle.signin.TestProvider.CLIENT;
 import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -110,12 +111,8 @@ class ProviderTest {
         return provider(settings(server.issuer(), "client-id = " + CLIENT + ", " + more));
     }
 
-    private static <T> T await(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
-    }
-
     private static Throwable failure(CompletionStage<?> stage) {
-        return Refused.cause(assertThrows(CompletionException.class, () -> await(stage)));
+        return Refused.cause(assertThrows(CompletionException.class, () -> get(stage)));
     }
 
     private static void assertRefused(String reason, CompletionStage<?> stage) {
@@ -136,7 +133,7 @@ class ProviderTest {
     private CompletionStage<Provider.Identity> signIn(
             Provider provider, Map<String, ?> claims, Map<String, ?> userInfo) {
         return provider.complete(
-                ATTEMPT, server.authorize(await(provider.begin(ATTEMPT)), claims, userInfo), Optional.empty());
+                ATTEMPT, server.authorize(get(provider.begin(ATTEMPT)), claims, userInfo), Optional.empty());
     }
 
     @Test
@@ -162,7 +159,7 @@ class ProviderTest {
 
         assertEquals(
                 "test:subject",
-                await(provider.check(server.token(Map.of("aud", List.of("other", AUDIENCE)))))
+                get(provider.check(server.token(Map.of("aud", List.of("other", AUDIENCE)))))
                         .person()
                         .name());
     }
@@ -177,8 +174,8 @@ class ProviderTest {
                 steady);
         long seconds = then.getEpochSecond();
 
-        await(provider.check(server.token(Map.of("iat", seconds + 30, "exp", seconds + 60))));
-        await(provider.check(server.token(Map.of("iat", seconds - 60, "exp", seconds - 29))));
+        get(provider.check(server.token(Map.of("iat", seconds + 30, "exp", seconds + 60))));
+        get(provider.check(server.token(Map.of("iat", seconds - 60, "exp", seconds - 29))));
         assertRefused("has expired", provider.check(server.token(Map.of("iat", seconds - 60, "exp", seconds - 30))));
         assertRefused("not valid yet", provider.check(server.token(Map.of())));
     }
@@ -237,7 +234,7 @@ class ProviderTest {
                     .toString();
             String damaged = String.join(".", parts);
             if (damaged.equals(token)) {
-                await(provider.check(damaged));
+                get(provider.check(damaged));
             } else {
                 assertRefused("the token", provider.check(damaged));
             }
@@ -248,8 +245,8 @@ class ProviderTest {
     void givenANewSigningKey_whenItsFirstTokenArrives_thenItIsAcceptedAndTheOldKeyIsNot() throws Exception {
         Provider provider = jobs();
         String old = server.token(Map.of());
-        await(provider.check(old));
-        await(provider.check(old));
+        get(provider.check(old));
+        get(provider.check(old));
         assertEquals(1, server.count("/keys"));
 
         RSAKey key = new RSAKeyGenerator(2048).keyID("new").generate();
@@ -257,7 +254,7 @@ class ProviderTest {
 
         for (JWSAlgorithm algorithm : List.of(JWSAlgorithm.RS256, JWSAlgorithm.PS512)) {
             JWSHeader header = new JWSHeader.Builder(algorithm).keyID("new").build();
-            await(provider.check(TestProvider.sign(header, new RSASSASigner(key), server.claims(Map.of()))));
+            get(provider.check(TestProvider.sign(header, new RSASSASigner(key), server.claims(Map.of()))));
         }
         assertEquals(2, server.count("/keys"));
         assertRefused("signature", provider.check(old));
@@ -267,7 +264,7 @@ class ProviderTest {
     void givenAWithdrawnKey_whenNoOtherTokenArrives_thenItIsRefusedAfterFiveMinutes() {
         Provider provider = jobs();
         String old = server.token(Map.of());
-        await(provider.check(old));
+        get(provider.check(old));
 
         server.replaceKey();
         seconds.addAndGet(Fetched.KEPT.toSeconds());
@@ -309,7 +306,7 @@ class ProviderTest {
         assertUnavailable("not a JSON Web Key Set", provider.check(token));
         server.failures.clear();
 
-        await(provider.check(token));
+        get(provider.check(token));
         assertEquals(0, server.count("/elsewhere"));
         server.close();
         assertUnavailable("cannot connect", jobs().check(token));
@@ -322,7 +319,7 @@ class ProviderTest {
         }
 
         Provider.Identity person =
-                await(signIn(people(""), Map.of(), Map.of("sub", "subject", "preferred_username", "developer")));
+                get(signIn(people(""), Map.of(), Map.of("sub", "subject", "preferred_username", "developer")));
 
         assertEquals("test:developer", person.person().name());
         assertTrue(server.outages.values().stream().allMatch(Queue::isEmpty));
@@ -333,7 +330,7 @@ class ProviderTest {
         server.typeOfKeys = "application/jwk-set+json";
         String account = "system:serviceaccount:shop:migrate";
 
-        Provider.Identity pod = await(jobs().check(server.token(Map.of("sub", account, "aud", List.of(AUDIENCE)))));
+        Provider.Identity pod = get(jobs().check(server.token(Map.of("sub", account, "aud", List.of(AUDIENCE)))));
 
         assertEquals(account, pod.person().subject());
     }
@@ -345,7 +342,7 @@ class ProviderTest {
         server.published = List.of(TestProvider.newKey());
 
         assertRefused("keys-file", signIn(people(""), Map.of(), Map.of()));
-        await(signIn(people("keys-file = \"" + file + "\""), Map.of(), Map.of()));
+        get(signIn(people("keys-file = \"" + file + "\""), Map.of(), Map.of()));
     }
 
     @Test
@@ -414,7 +411,7 @@ class ProviderTest {
 
             assertUnavailable(
                     "set ca-file", provider(forJobs(secure.issuer(), "")).check(token));
-            await(provider(trusting).check(token));
+            get(provider(trusting).check(token));
 
             secure.configuration.put("jwks_uri", server.issuer() + "/keys");
             assertUnavailable("no https URL in jwks_uri", provider(trusting).check(token));
@@ -443,8 +440,8 @@ class ProviderTest {
                     steady);
             Provider provider = behind.apply(proxy);
 
-            String code = hidden.authorize(await(provider.begin(ATTEMPT)), Map.of(), Map.of());
-            await(provider.complete(ATTEMPT, code, Optional.empty()));
+            String code = hidden.authorize(get(provider.begin(ATTEMPT)), Map.of(), Map.of());
+            get(provider.complete(ATTEMPT, code, Optional.empty()));
 
             assertEquals(Collections.nCopies(4, URI.create(hidden.issuer()).getAuthority()), proxy.targets());
             assertUnavailable("add it to NO_PROXY", behind.apply(refusing).begin(ATTEMPT));
@@ -457,27 +454,27 @@ class ProviderTest {
     void givenAFileOfKeys_whenItIsReplaced_thenItsNewKeyCountsAndTheProviderIsNeverAsked() throws Exception {
         Path file = Files.writeString(directory.resolve("keys.json"), new JWKSet(server.published).toString());
         Provider provider = provider(forJobs(server.issuer(), "keys-file = \"" + file + "\""));
-        await(provider.check(server.token(Map.of())));
+        get(provider.check(server.token(Map.of())));
 
         server.replaceKey();
         assertRefused("signature", provider.check(server.token(Map.of())));
         Files.writeString(file, new JWKSet(server.published).toString());
 
-        await(provider.check(server.token(Map.of())));
+        get(provider.check(server.token(Map.of())));
         assertEquals(List.of(), server.requests);
     }
 
     @Test
     void givenACode_whenItIsExchanged_thenItWorksOnceAndOnlyForItsOwnAttempt() {
         Provider provider = people("");
-        String url = await(provider.begin(ATTEMPT));
+        String url = get(provider.begin(ATTEMPT));
         Map<String, String> query = TestProvider.query(url);
         assertEquals("openid email profile", query.get("scope"));
         assertEquals("S256", query.get("code_challenge_method"));
         assertFalse(url.contains(ATTEMPT.verifier()), url);
         String code = server.authorize(url, Map.of(), Map.of());
 
-        await(provider.complete(ATTEMPT, code, Optional.of(server.issuer())));
+        get(provider.complete(ATTEMPT, code, Optional.of(server.issuer())));
 
         assertRefused("refused the code", provider.complete(ATTEMPT, code, Optional.empty()));
         Provider.Attempt other = new Provider.Attempt(ATTEMPT.redirect(), "state", "nonce", "w".repeat(64));
@@ -495,7 +492,7 @@ class ProviderTest {
         assertRefused("audience", signIn(provider, Map.of("aud", AUDIENCE), Map.of()));
         assertRefused("audience", signIn(provider, Map.of("aud", List.of(CLIENT, "other")), Map.of()));
         assertRefused("audience", signIn(provider, Map.of("azp", "other"), Map.of()));
-        await(signIn(provider, Map.of("aud", List.of(CLIENT, "other"), "azp", CLIENT), Map.of()));
+        get(signIn(provider, Map.of("aud", List.of(CLIENT, "other"), "azp", CLIENT), Map.of()));
     }
 
     @Test
@@ -517,18 +514,18 @@ class ProviderTest {
 
         assertEquals(
                 Optional.empty(),
-                await(signIn(provider, Map.of(), Map.of("sub", "subject", "groups", groups)))
+                get(signIn(provider, Map.of(), Map.of("sub", "subject", "groups", groups)))
                         .mismatch(wanted));
         assertEquals(
                 Optional.of("groups"),
-                await(signIn(provider, Map.of(), Map.of("sub", "other", "groups", groups)))
+                get(signIn(provider, Map.of(), Map.of("sub", "other", "groups", groups)))
                         .mismatch(wanted)
                         .map(Claims.Mismatch::claim));
 
         server.failures.put("/me", 403);
         assertEquals(
                 Optional.empty(),
-                await(signIn(provider, Map.of("groups", groups), Map.of())).mismatch(wanted));
+                get(signIn(provider, Map.of("groups", groups), Map.of())).mismatch(wanted));
         server.failures.put("/me", 503);
         assertUnavailable("UserInfo got status 503", signIn(provider, Map.of(), Map.of()));
     }
@@ -538,11 +535,11 @@ class ProviderTest {
         Path file = Files.writeString(directory.resolve("secret"), "first\n");
         String setting = "client-secret-file = \"" + file + "\"";
         Provider provider = people(setting);
-        await(signIn(provider, Map.of(), Map.of()));
+        get(signIn(provider, Map.of(), Map.of()));
         Files.writeString(file, "new+one:2\r\n");
-        await(signIn(provider, Map.of(), Map.of()));
+        get(signIn(provider, Map.of(), Map.of()));
         server.configuration.put("token_endpoint_auth_methods_supported", List.of("client_secret_post"));
-        await(signIn(people(setting), Map.of(), Map.of()));
+        get(signIn(people(setting), Map.of(), Map.of()));
 
         assertEquals(
                 List.of(basic("first"), basic("new%2Bone%3A2"), "new+one:2"),

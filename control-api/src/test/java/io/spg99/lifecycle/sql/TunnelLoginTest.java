@@ -19,16 +19,12 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class TunnelLoginTest {
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString("pekko.actor.provider = local"));
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
 
     @Test
     void givenNoRoomForTheNamedDatabase_thenTheClientGets53300() {

@@ -15,7 +15,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The lease of one database on one Gateway, asked for through the registry as sessions do. */
@@ -31,7 +31,9 @@ class GatewayDatabaseTest {
     /** Said by a registry that has left. */
     private static final LeaseCommand LEFT = new LeaseCommand.Unanswered("left");
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit actors = ActorTestKit.create(ManualTime.config());
+
     private final ManualTime time = ManualTime.get(actors.system());
     private final TestProbe<LeaseCommand> database = actors.createTestProbe();
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -43,11 +45,6 @@ class GatewayDatabaseTest {
                 new LeaseSettings("gw", RETRY, RECONNECT),
                 (id, command) -> database.ref().tell(command),
                 metrics));
-    }
-
-    @AfterEach
-    void stop() {
-        actors.shutdownTestKit();
     }
 
     private void timePasses(Duration step) {

@@ -8,17 +8,14 @@ import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.testing.rules.IdleActors;
-import java.time.Clock;
+import io.spg99.testing.rules.MutableClock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class ConnectionPoolsTest {
@@ -28,9 +25,11 @@ class ConnectionPoolsTest {
     private static final Duration A_MOMENT = Duration.ofMillis(50);
     private static final LeaseEvent.Refused REFUSED = new LeaseEvent.Refused("57P03", "being deleted", "");
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit actors = ActorTestKit.create(ManualTime.config());
+
     private final ManualTime time = ManualTime.get(actors.system());
-    private final MovingClock clock = new MovingClock();
+    private final MutableClock clock = new MutableClock();
     private final TestProbe<PoolsEvent> database = actors.createTestProbe();
     private final TestProbe<LeaseEvent> one = actors.createTestProbe();
     private final TestProbe<LeaseEvent> two = actors.createTestProbe();
@@ -38,40 +37,12 @@ class ConnectionPoolsTest {
     private final ActorRef<PoolsCommand> pools =
             actors.spawn(ConnectionPools.create(database.ref(), new PoolsSettings(TTL, IDLE, 3, 90), clock));
 
-    @AfterEach
-    void stop() {
-        actors.shutdownTestKit();
-    }
-
-    private static final class MovingClock extends Clock {
-        private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-
-        @Override
-        public ZoneId getZone() {
-            return ZoneOffset.UTC;
-        }
-
-        @Override
-        public Clock withZone(ZoneId zone) {
-            return this;
-        }
-
-        @Override
-        public synchronized Instant instant() {
-            return now;
-        }
-
-        synchronized void move(Duration by) {
-            now = now.plus(by);
-        }
-    }
-
     /** In steps, as time goes. */
     private void pass(Duration duration) {
         Duration step = Duration.ofSeconds(2);
         for (Duration done = Duration.ZERO; done.compareTo(duration) < 0; done = done.plus(step)) {
             IdleActors.moveTime(actors.system().executionContext(), () -> {
-                clock.move(step);
+                clock.advance(step);
                 time.timePasses(step);
             });
             activity();
@@ -175,14 +146,14 @@ class ConnectionPoolsTest {
         ready(2);
         askIfUnused();
         pass(Duration.ofSeconds(2));
-        clock.move(Duration.ofMillis(500));
+        clock.advance(Duration.ofMillis(500));
         acquire("gw1", one);
         renew("gw1", 2, 1, one);
         renew("gw1", 2, 0, one);
         activity();
 
         IdleActors.moveTime(actors.system().executionContext(), () -> {
-            clock.move(Duration.ofMillis(500));
+            clock.advance(Duration.ofMillis(500));
             time.timePasses(Duration.ofSeconds(1));
         });
         activity();

@@ -1,8 +1,9 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.gateway.server.GatewayFixture.execute;
-import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -23,12 +24,10 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,10 +89,6 @@ class ConsoleTest {
 
     private void run(String command) throws SQLException {
         execute(console, command);
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).until(condition);
     }
 
     @Test

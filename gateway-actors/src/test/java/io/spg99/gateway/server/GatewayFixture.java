@@ -16,9 +16,7 @@ import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.login.TenantDirectory;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -302,20 +300,6 @@ final class GatewayFixture {
 
     Connection connect(String database, Properties properties) throws SQLException {
         return DriverManager.getConnection("jdbc:postgresql://localhost:" + server.port() + "/" + database, properties);
-    }
-
-    static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
-    }
-
-    static String query(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(sql)) {
-            row.next();
-            return row.getString(1);
-        }
     }
 
     void stop() throws Exception {

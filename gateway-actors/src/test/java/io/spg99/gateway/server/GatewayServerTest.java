@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -1018,14 +1019,6 @@ class GatewayServerTest {
                     admin,
                     "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query = '"
                             + sql.replace("'", "''") + "'" + condition);
-        }
-    }
-
-    private static String query(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(sql)) {
-            assertTrue(rows.next());
-            return rows.getString(1);
         }
     }
 

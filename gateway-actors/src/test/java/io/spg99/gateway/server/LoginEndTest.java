@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.gateway.server.GatewayFixture.execute;
-import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

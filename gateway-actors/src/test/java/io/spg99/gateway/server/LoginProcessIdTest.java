@@ -1,9 +1,9 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.gateway.server.GatewayFixture.execute;
-import static io.spg99.gateway.server.GatewayFixture.query;
 import static io.spg99.gateway.server.RolesFixture.assertFails;
 import static io.spg99.gateway.server.RolesFixture.await;
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;

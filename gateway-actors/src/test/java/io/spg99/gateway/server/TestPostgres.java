@@ -7,6 +7,7 @@ import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.testing.RunningPostgres;
 import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.Jdbc;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -72,7 +73,7 @@ final class TestPostgres {
         }
         if (!userIsOwner()) {
             try (Connection admin = adminOf(DATABASE)) {
-                GatewayFixture.execute(admin, "GRANT CREATE ON SCHEMA public TO " + USER);
+                Jdbc.execute(admin, "GRANT CREATE ON SCHEMA public TO " + USER);
             }
         }
     }

@@ -26,7 +26,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,17 +38,14 @@ class CapacityTest {
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
     private static final String REASON = "no node has memory";
 
+    @AutoClose
     private final World world = new World(KIT);
+
     private final TestProbe<Database.Movable> node = KIT.createTestProbe();
 
     @BeforeEach
     void create() {
         world.create();
-    }
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
     }
 
     @AfterAll

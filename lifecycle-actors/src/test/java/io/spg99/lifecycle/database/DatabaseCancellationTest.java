@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -45,14 +45,11 @@ import org.junit.jupiter.api.TestFactory;
 /** A cancellation leaves the database on its timeline, and open, whatever step its operation has reached. */
 class DatabaseCancellationTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final Lsn END = Samples.BASE.end().plus(5000);
     private static final Copy TO_18 = new Copy(Samples.SOURCE, true, Optional.of("18-icu"));
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     /** A running database, and the steps that take one of its operations forward. */
     private static final class Scene {

@@ -67,6 +67,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.MutableClock;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -82,23 +83,20 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The Database actor archives, restores, recovers and expires in the order that keeps commits safe. */
 class DatabaseHistoryTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final Lsn END = Samples.BASE.end().plus(5000);
     private static final WalHistory LINEAGE = Samples.BASE.history().append(2, Samples.BASE.end());
 
     private final FakeHistories histories = new FakeHistories();
     private final TestProbe<HistoryReply> answers = KIT.createTestProbe();
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     private World running() {
         World world = new World(KIT, histories.services(0));

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.MutableClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A node knows what each of its awake databases uses, and its gauges name only the largest. */
 class DatabaseLoadsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final Instant NOW = Instant.parse("2026-12-01T10:00:00Z");
     private static final Optional<String> HELD = Optional.of("it has one CPU");
 
@@ -39,11 +42,6 @@ class DatabaseLoadsTest {
     @BeforeEach
     void bind() {
         loads.bindTo(meters);
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     /** @param walEnd zero if the server has written none */

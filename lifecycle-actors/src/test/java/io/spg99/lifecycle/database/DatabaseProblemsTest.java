@@ -23,13 +23,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A node knows the problems of its databases for exactly as long as they last. */
 class DatabaseProblemsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
 
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -47,11 +48,6 @@ class DatabaseProblemsTest {
     private void letCommitsWait() {
         world.say(new QuorumEvent.Waiting(2, Optional.of("commits wait")));
         awaitSentences(Cause.COMMITS_WAIT, "commits wait");
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private void awaitSentences(Cause cause, String... expected) {

@@ -35,12 +35,13 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What a new life makes of what the old one has written; deletion; leaving a node. */
 class DatabaseRecoveryTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
 
     private static final DatabaseEvent CREATED = new DatabaseCreated(Samples.spec("db"), Samples.AT);
@@ -51,11 +52,6 @@ class DatabaseRecoveryTest {
             new GenerationReady(2, Samples.WRITER, 1, Optional.of(Samples.AT), Samples.AT);
     private static final DatabaseEvent STOPPING = new StoppingStarted(2, StopCause.REQUESTED, Samples.AT);
     private static final DatabaseEvent DELETING = new DeletionStarted(Samples.AT);
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     // ---- creation -----------------------------------------------------------------------------------------------
 

@@ -41,7 +41,7 @@ import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Wake, stop, loss and their races, with fakes for everything around the actor. */
@@ -49,12 +49,8 @@ class DatabaseTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
 
+    @AutoClose
     private final World world = new World(KIT);
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
-    }
 
     @AfterAll
     static void stop() {

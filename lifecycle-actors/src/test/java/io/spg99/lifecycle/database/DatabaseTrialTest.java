@@ -28,14 +28,16 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A trial never closes its database, and its timeline is deleted however it ends. */
 class DatabaseTrialTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final Optional<String> BUILD = Optional.of("18-icu");
     private static final HistoryReply RUNNING = new HistoryReply.Tried(false, List.of());
 
@@ -46,11 +48,6 @@ class DatabaseTrialTest {
     void create() {
         histories.passesTrials = false;
         world.create();
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> upgrade() {

@@ -35,13 +35,15 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What the Database actor does around the seal that upgrades a database or a branch. */
 class DatabaseUpgradeTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final Instant AT = Instant.parse("2026-11-22T10:00:00Z");
     private static final Optional<String> BUILD = Optional.of("18-icu");
     private static final String IMAGE_OF_18 = "pg18.6-of-18-icu";
@@ -50,11 +52,6 @@ class DatabaseUpgradeTest {
             new Source("parent", "shop", Samples.SOURCE.base(), END, Optional.empty(), Optional.empty()), false);
 
     private final FakeHistories histories = new FakeHistories();
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     private World asleep(DatabaseSpec spec, String image, Stream<String> points) {
         Stream<DatabaseEvent> created = Stream.of(

@@ -38,7 +38,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +52,8 @@ class DeletionsTest {
     private static final Duration PERIOD = Duration.ofDays(7);
 
     private volatile List<DeletionTime.Gap> gaps = List.of();
+
+    @AutoClose
     private final World world = new World(
             KIT,
             DatabaseFixtures.noHistory()
@@ -61,11 +63,6 @@ class DeletionsTest {
     @BeforeEach
     void create() {
         world.create();
-    }
-
-    @AfterEach
-    void close() {
-        world.close();
     }
 
     @AfterAll

@@ -9,20 +9,17 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class EarlyDatabaseTest {
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create();
+
     private final TestProbe<Database.Command> received = kit.createTestProbe();
     private final CompletableFuture<Behavior<Database.Command>> actor = new CompletableFuture<>();
     private final ActorRef<Database.Command> early = kit.spawn(EarlyDatabase.until(actor));
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
 
     @Test
     void givenWaitingMessages_whenTheNodeHasStarted_thenTheActorGetsThemInOrderWithoutAFurtherOne() {

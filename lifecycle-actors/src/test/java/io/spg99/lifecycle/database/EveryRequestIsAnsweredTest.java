@@ -46,7 +46,7 @@ import org.apache.pekko.persistence.testkit.ProcessingSuccess;
 import org.apache.pekko.persistence.testkit.Reject;
 import org.apache.pekko.persistence.testkit.StorageFailure;
 import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -61,6 +61,7 @@ import org.junit.jupiter.api.TestFactory;
 class EveryRequestIsAnsweredTest {
 
     /** The journal has a thread of its own here, because it blocks while a test holds a write. */
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT =
             ActorTestKit.create(ConfigFactory.parseString("""
                     pekko.persistence.journal-plugin-fallback.plugin-dispatcher =
@@ -72,11 +73,6 @@ class EveryRequestIsAnsweredTest {
     @BeforeAll
     static void holdJournal() {
         PersistenceTestKit.create(KIT.system()).withPolicy(JOURNAL);
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     // ---- requests that a part of the actor has --------------------------------------------------------------------

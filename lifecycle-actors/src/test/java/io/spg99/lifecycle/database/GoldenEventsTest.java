@@ -50,7 +50,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -63,13 +63,11 @@ class GoldenEventsTest {
 
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden");
     private static final ObjectMapper CBOR = new CBORMapper();
-    private static final ActorTestKit KIT = ActorTestKit.create();
-    private static final Serialization SERIALIZATION = SerializationExtension.get(Adapter.toClassic(KIT.system()));
 
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
+    @AutoClose("shutdownTestKit")
+    private static final ActorTestKit KIT = ActorTestKit.create();
+
+    private static final Serialization SERIALIZATION = SerializationExtension.get(Adapter.toClassic(KIT.system()));
 
     @TestFactory
     Stream<DynamicTest> whatTheFirstVersionWroteIsRead() {

@@ -31,7 +31,7 @@ import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +46,9 @@ class HandoffTest {
     private static final WalHistory LINEAGE =
             WalHistory.of(1, Samples.BASE.start()).append(2, Samples.BASE.end());
 
+    @AutoClose
     private final World world = new World(KIT);
+
     private final TestProbe<Database.Movable> node = KIT.createTestProbe();
 
     @BeforeEach
@@ -55,11 +57,6 @@ class HandoffTest {
         world.wake(2);
         world.say(advanced(2, LINEAGE, END, List.of(), false));
         world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
-    }
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
     }
 
     @AfterAll

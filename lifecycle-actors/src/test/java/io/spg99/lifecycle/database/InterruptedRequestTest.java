@@ -14,13 +14,14 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.ShardRegion;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Sharding stops a Database actor while it works on a request, as it does when a compute node has joined. */
 class InterruptedRequestTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ShardingKit.node();
 
     /** How many more actors are stopped while they wait for their Safekeepers. */
@@ -34,11 +35,6 @@ class InterruptedRequestTest {
     @BeforeAll
     static void join() {
         ShardingKit.join(KIT, KIT);
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     @Test

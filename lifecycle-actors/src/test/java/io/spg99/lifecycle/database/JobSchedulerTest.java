@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +34,7 @@ class JobSchedulerTest {
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
     private static final Duration HOUR = Duration.ofHours(1);
 
+    @AutoClose
     private final World world = new World(KIT);
 
     private long reports;
@@ -42,11 +43,6 @@ class JobSchedulerTest {
     @BeforeEach
     void create() {
         world.create();
-    }
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
     }
 
     @AfterAll

@@ -22,7 +22,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -31,17 +31,14 @@ class RestartTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
 
+    @AutoClose
     private final World world = new World(KIT, new FakeHistories().services(0));
+
     private final TestProbe<DatabaseReply> caller = KIT.createTestProbe();
 
     @BeforeEach
     void create() {
         world.create();
-    }
-
-    @AfterEach
-    void close() {
-        world.close();
     }
 
     @AfterAll

@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,16 +44,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The rules by which a Database actor makes and deletes scheduled restore points. */
 class ScheduledPointsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(ScheduledDatabase.CONFIG);
+
     private static final Instant MONDAY = Instant.parse("2026-11-23T00:00:00Z");
     private static final Preparation MASK = new Preparation(Optional.of("DELETE FROM card"), false, Optional.empty());
     private static final Source PARENT =
             new Source("parent", "main", Samples.SOURCE.base(), Samples.BASE.end(), Optional.empty(), Optional.empty());
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     /** By 21:00, the work of a day is done. Day 0 is the first Monday. */
     private static Instant evening(int day) {

@@ -31,7 +31,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -41,7 +41,9 @@ import org.junit.jupiter.api.Test;
 @Slow.Control
 class ScheduledYearTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(ScheduledDatabase.CONFIG);
+
     private static final int DAYS = 400;
     private static final int DAY_SECONDS = 86_400;
 
@@ -67,11 +69,6 @@ class ScheduledYearTest {
 
     /** A timeline's first writer always commits, because it applies the managed configuration. */
     private boolean configured;
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     @Test
     void everyKeptPeriodHasItsRows_andNothingElseIsKept() {

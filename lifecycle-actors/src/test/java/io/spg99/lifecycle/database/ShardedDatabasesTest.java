@@ -5,6 +5,7 @@ import static io.spg99.lifecycle.database.DatabaseFixtures.delete;
 import static io.spg99.lifecycle.database.DatabaseFixtures.points;
 import static io.spg99.lifecycle.database.DatabaseFixtures.restore;
 import static io.spg99.lifecycle.database.DatabaseFixtures.start;
+import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -52,27 +53,19 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A cluster of one node with real sharding: messages find their way, and all of them survive serialization. */
 class ShardedDatabasesTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ShardingKit.node();
 
     @BeforeAll
     static void join() {
         ShardingKit.join(KIT, KIT);
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
-
-    private static <T> T get(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().join();
     }
 
     @Test

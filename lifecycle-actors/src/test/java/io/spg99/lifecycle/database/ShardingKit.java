@@ -10,6 +10,7 @@ import io.spg99.lifecycle.metrics.FakeMeterStore;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.testing.rules.MutableClock;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;

@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +28,7 @@ class SleepMaintenanceTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
 
+    @AutoClose
     private final World world = new World(KIT);
 
     @BeforeEach
@@ -35,11 +36,6 @@ class SleepMaintenanceTest {
         world.create();
         world.wake(2);
         world.timePasses(Duration.ofMinutes(5));
-    }
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
     }
 
     @AfterAll

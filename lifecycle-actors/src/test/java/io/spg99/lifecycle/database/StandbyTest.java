@@ -36,7 +36,7 @@ import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -52,6 +52,7 @@ class StandbyTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final long MB = 1 << 20;
 
+    @AutoClose
     private final World world = new World(KIT);
 
     @BeforeEach
@@ -60,11 +61,6 @@ class StandbyTest {
         change(ON);
         world.wake(2);
         advanced(END);
-    }
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
     }
 
     @AfterAll

@@ -17,6 +17,7 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.MutableClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,13 +25,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The gauges of lag follow the awake databases of a node. */
 class StorageLagsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final long MIB = 1 << 20;
     private static final String SNAPSHOT = "spg99.snapshot.lag.bytes";
     private static final String RECOVERY = "spg99.recovery.estimate.seconds";
@@ -44,11 +47,6 @@ class StorageLagsTest {
 
     StorageLagsTest() {
         lags.bindTo(meters);
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private Advance write(long end) {

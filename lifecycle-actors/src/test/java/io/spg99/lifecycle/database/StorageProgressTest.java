@@ -25,23 +25,20 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The last report of the WAL reaches the Pageserver that owns the timeline now. */
 @Slow.Control
 class StorageProgressTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+
     private static final Lsn END = new Lsn(5000);
 
     private final World world = new World(KIT);
     private final TestProbe<PageserverCommand> other = KIT.createTestProbe();
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     private void report(boolean over) {
         world.say(advanced(2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), END, List.of(), over));

@@ -44,6 +44,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.rules.IdleActors;
+import io.spg99.testing.rules.MutableClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

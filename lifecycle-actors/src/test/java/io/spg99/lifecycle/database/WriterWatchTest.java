@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +38,7 @@ class WriterWatchTest {
     private static final String REASON =
             "the writer cannot commit: PostgreSQL's write of WAL does not end (node node-1)";
 
+    @AutoClose
     private final World world = new World(KIT);
 
     @BeforeEach
@@ -46,11 +47,6 @@ class WriterWatchTest {
         world.create();
         world.wake(2);
         advanced(END);
-    }
-
-    @AfterEach
-    void endOfWorld() {
-        world.close();
     }
 
     @AfterAll

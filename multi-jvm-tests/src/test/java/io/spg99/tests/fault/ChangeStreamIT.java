@@ -1,5 +1,6 @@
 package io.spg99.tests.fault;
 
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -278,9 +279,5 @@ class ChangeStreamIT {
         });
         Thread.ofVirtual().start(task);
         return task;
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Limits.HANG).until(condition);
     }
 }

@@ -1,10 +1,10 @@
 package io.spg99.tests.fault;
 
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.LiveTree;
@@ -15,9 +15,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
-import org.awaitility.Awaitility;
 
 /** A deleted database comes back whole, and a purged one leaves nothing behind. */
 final class DeletedTenant implements AutoCloseable {
@@ -46,10 +44,6 @@ final class DeletedTenant implements AutoCloseable {
 
     private static void expect(int status, ApiClient.Answer answer) {
         assertEquals(status, answer.status(), answer::toString);
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Limits.HANG).until(condition);
     }
 
     /** Returns the kinds of objects that the bucket has of a timeline, such as "layers". */

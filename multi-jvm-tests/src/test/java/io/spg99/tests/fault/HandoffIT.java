@@ -1,5 +1,7 @@
 package io.spg99.tests.fault;
 
+import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testing.rules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -25,7 +27,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +74,7 @@ class HandoffIT {
                 assertTrue(after.path("generation").asLong() > generation);
                 assertEquals("ready", after.path("state").asText());
                 ledger.awaitProgress(100);
-                assertEquals("kept", ask(session, "SHOW application_name"));
+                assertEquals("kept", query(session, "SHOW application_name"));
                 assertEquals(round + 1, next(prepared, round));
                 try (Connection other = database.connect()) {
                     // The connections to it were made while it was a standby.
@@ -179,10 +180,10 @@ class HandoffIT {
             execute(working, "INSERT INTO slow VALUES (1)");
             working.commit();
             database.await(json -> json.path("scale_failure_reason").asText().contains("pinned_sessions=1"));
-            assertEquals("0", ask(pinned, "SELECT count(*) FROM mine"));
+            assertEquals("0", query(pinned, "SELECT count(*) FROM mine"));
             execute(pinned, "DROP TABLE mine");
             assertTrue(database.awaitProfile("L2").path("scale_failure_reason").isNull());
-            assertEquals("1", ask(pinned, "SELECT count(*) FROM slow"));
+            assertEquals("1", query(pinned, "SELECT count(*) FROM slow"));
         }
     }
 
@@ -405,19 +406,5 @@ class HandoffIT {
                 .until(() -> postmasters(platform, database).isEmpty());
         assertEquals(1, database.number("SELECT 1"));
         assertEquals("L3", database.describe().path("current_profile").asText());
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
-    }
-
-    private static String ask(Connection connection, String query) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            row.next();
-            return row.getString(1);
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.tests.fault;
 
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -78,14 +79,14 @@ class SharedDiskIT {
                 DevProcess dev = DevProcess.ready(process, data)) {
             Path disk = SmallDisk.seenBy(process.pid(), home.resolve("disk"));
             createDatabases(dev);
-            awaitThat("the disk is small", () -> used(disk) < RESERVE - 8 * SHARE && shrink(process, home));
+            await("the disk is small", () -> used(disk) < RESERVE - 8 * SHARE && shrink(process, home));
 
             try (Connection first = dev.connect("app");
                     Connection second = dev.connect("twin");
                     Connection loader = dev.connect("loaded")) {
                 String expected = value(loader, CHECKSUM.formatted(ROW_SOURCE.formatted(1, ROWS)));
                 // The Pageserver may still be using the disk's room, so the scan is repeated.
-                awaitThat("the first database borrows", () -> {
+                await("the first database borrows", () -> {
                     String checksum = value(first, CHECKSUM.formatted("item"));
                     if (!checksum.equals(expected)) {
                         throw new IllegalStateException("wrong checksum: expected=" + expected + " actual=" + checksum);
@@ -146,7 +147,7 @@ class SharedDiskIT {
                 // One query reads both, because the view shows zeros at first.
                 String evicted =
                         "SELECT evictions > %d AND resident_bytes < %d FROM spg99.cache".formatted(ROWS / 4, 4 * SHARE);
-                awaitThat(
+                await(
                         "blocks with hint bits are evicted",
                         () -> value(connection, evicted).equals("t"));
                 assertEquals(expected, value(connection, CHECKSUM.formatted("item")));
@@ -230,7 +231,7 @@ class SharedDiskIT {
     /** Takes the space that the caches give back, as another program would. */
     private static void fillUntil(Path disk, Callable<Boolean> givenBack) throws IOException {
         try (OutputStream filler = Files.newOutputStream(disk.resolve("filler"))) {
-            awaitThat("all is given back", () -> {
+            await("all is given back", () -> {
                 while (disk.toFile().getUsableSpace() > RESERVE - 2 * SHARE) {
                     filler.write(new byte[(int) MIB]);
                 }
@@ -268,10 +269,6 @@ class SharedDiskIT {
 
     private static long resident(Connection connection) throws SQLException {
         return Long.parseLong(value(connection, "SELECT resident_bytes FROM spg99.cache"));
-    }
-
-    private static void awaitThat(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Limits.HANG).until(condition);
     }
 
     private static String value(Connection connection, String sql) throws SQLException {

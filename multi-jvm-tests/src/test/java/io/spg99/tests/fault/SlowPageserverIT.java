@@ -1,5 +1,6 @@
 package io.spg99.tests.fault;
 
+import static io.spg99.testing.rules.Waits.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,7 +28,6 @@ import java.util.DoubleSummaryStatistics;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -232,10 +232,6 @@ class SlowPageserverIT {
     private void awaitCommits(int count) {
         long wanted = commits.get() + count;
         await("commits", () -> commits.get() >= wanted);
-    }
-
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Limits.HANG).until(condition);
     }
 
     private List<FutureTask<Boolean>> startClients(Database database) {

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +28,9 @@ class StallWatchTest {
 
     private static final Duration OPERATION_STALL = Duration.ofMinutes(10);
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
+
     private final BlockingQueue<List<Fault>> found = new LinkedBlockingQueue<>();
 
     private volatile Instant now = Instant.EPOCH;
@@ -49,11 +51,6 @@ class StallWatchTest {
                         found::add,
                         () -> now),
                 OPERATION_STALL));
-    }
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
     }
 
     /** Returns the kinds and subjects of the faults at the next look. */

@@ -30,7 +30,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 @Slow.Storage
@@ -47,7 +47,9 @@ class WalQuorumTest {
     /** No test reaches this deadline. A test of the deadline starts a quorum of its own. */
     private static final WalQuorumSettings QUICK = withDeadline(Duration.ofDays(1));
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create();
+
     private final Map<SafekeeperId, TestProbe<SafekeeperCommand>> probes = new HashMap<>();
     private final TestProbe<QuorumReply> asker = kit.createTestProbe(QuorumReply.class);
     private final TestProbe<QuorumEvent> owner = kit.createTestProbe(QuorumEvent.class);
@@ -80,11 +82,6 @@ class WalQuorumTest {
             reachable.put(id, probe.getRef());
         }
         quorum = kit.spawn(WalQuorum.create(BASE, () -> reachable, QUICK, lags::set));
-    }
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
     }
 
     private static WalQuorumSettings withDeadline(Duration deadline) {

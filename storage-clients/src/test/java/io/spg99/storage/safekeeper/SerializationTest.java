@@ -15,13 +15,15 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Every message travels as CBOR and comes back the same. */
 class SerializationTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
+
     private static final TimelineId TIMELINE = new TimelineId("00112233445566778899aabbccddeeff");
     private static final SafekeeperId SK = SafekeeperId.ALL.getFirst();
     private static final SafekeeperId STORE = SK.store(2, "9f31c07a");
@@ -29,11 +31,6 @@ class SerializationTest {
     private static final WalHistory HISTORY =
             WalHistory.of(1, new Lsn(0x3000000)).append(4, Lsn.parse("FFFFFFFF/FFFFFFF8"));
     private static final Lsn END = Lsn.parse("FFFFFFFF/FFFFFFF8");
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
-    }
 
     private static void check(StorageMessage message) {
         StorageMessage copy = KIT.serializationTestKit().verifySerialization(message, false);

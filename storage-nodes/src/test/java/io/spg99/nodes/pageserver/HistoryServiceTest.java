@@ -28,13 +28,15 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Which seals of a Pageserver can make others wait. */
 class HistoryServiceTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
+
     private static final HistoryAnswer REACHED = new HistoryAnswer.SealRefused("it has got a thread");
 
     /** Only one seal ever ends. */
@@ -63,11 +65,6 @@ class HistoryServiceTest {
 
         @Override
         public void sweep() {}
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private static TimelineId newId() {

@@ -46,12 +46,13 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** When the Pageserver makes snapshots; what makes them is played. */
 class PageserverTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     /** For the Pageserver's own limits, which must not end a wait of a test. */
@@ -149,11 +150,6 @@ class PageserverTest {
         void none() throws InterruptedException {
             assertEquals(null, jobs.poll(100, TimeUnit.MILLISECONDS));
         }
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private void advance(long end, boolean over) {

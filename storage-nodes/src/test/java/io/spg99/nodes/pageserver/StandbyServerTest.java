@@ -42,7 +42,7 @@ import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,17 +52,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @AlsoOnPostgres18
 class StandbyServerTest {
 
+    @AutoClose
     private final TestTimelines timelines = TestTimelines.inTestData();
+
     private final RedoWorker worker = timelines.redoWorker(timelines.objects);
     private final TestTimelines.Timeline timeline = timelines.timeline();
     private final TestProbe<GenerationEvent> owner = timelines.safekeepers.kit().createTestProbe();
 
     StandbyServerTest() throws Exception {}
-
-    @AfterEach
-    void close() throws IOException {
-        timelines.close();
-    }
 
     private String ask(String... statements) throws SQLException {
         try (Connection connection = timeline.connect()) {

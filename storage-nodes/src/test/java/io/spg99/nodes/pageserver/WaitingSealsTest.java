@@ -28,14 +28,16 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** When a seal waits for a snapshot of its source. The test decides how each snapshot ends. */
 class WaitingSealsTest {
 
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create();
+
     private static final Duration NEVER = Duration.ofDays(1);
     private static final Lsn START = new Lsn(0x1000000);
 
@@ -94,11 +96,6 @@ class WaitingSealsTest {
     @AfterEach
     void stopPageserver() {
         KIT.stop(pageserver);
-    }
-
-    @AfterAll
-    static void stop() {
-        KIT.shutdownTestKit();
     }
 
     private static RedoJob job(int timeline, long wal) {

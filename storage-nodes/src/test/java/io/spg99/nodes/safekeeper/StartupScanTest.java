@@ -16,20 +16,17 @@ import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class StartupScanTest {
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
+
     private final ManualTime time = ManualTime.get(kit.system());
     private final TestProbe<SafekeeperCommand> safekeeper = kit.createTestProbe(SafekeeperCommand.class);
     private final TestProbe<StoreMessage> seat = kit.createTestProbe(StoreMessage.class);
-
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
 
     private void timePasses(Duration step) {
         IdleActors.moveTime(kit.system().executionContext(), () -> time.timePasses(step));

@@ -21,7 +21,6 @@ import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseTimings;
 import io.spg99.lifecycle.database.InternalMessage.ReplicaStatus;
-import io.spg99.lifecycle.database.MutableClock;
 import io.spg99.lifecycle.database.ReplicaMetrics;
 import io.spg99.lifecycle.database.ReplicaServices;
 import io.spg99.lifecycle.database.Samples;
@@ -32,6 +31,7 @@ import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.rules.IdleActors;
+import io.spg99.testing.rules.MutableClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,15 +43,18 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** When replicas start, get transactions and end. The test plays their node, the quorum and a Gateway. */
 class ReplicasTest {
 
     private static final Config CONFIG = ManualTime.config().withFallback(ConfigFactory.load());
+
+    @AutoClose("shutdownTestKit")
     private static final ActorTestKit KIT = ActorTestKit.create(CONFIG);
+
     private static final Lsn END = new Lsn(1000);
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
@@ -102,11 +105,6 @@ class ReplicasTest {
     @AfterEach
     void stop() {
         KIT.stop(replicas);
-    }
-
-    @AfterAll
-    static void shutDown() {
-        KIT.shutdownTestKit();
     }
 
     private Replicas.Facts facts(int most, int generation) {

@@ -16,7 +16,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class RefillTest {
@@ -24,13 +24,10 @@ class RefillTest {
     private static final TimelineId DELETED = new TimelineId("1".repeat(32));
     private static final TimelineId KEPT = new TimelineId("2".repeat(32));
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit kit = ActorTestKit.create();
-    private final Set<TimelineId> stored = new CopyOnWriteArraySet<>(List.of(DELETED, KEPT));
 
-    @AfterEach
-    void stop() {
-        kit.shutdownTestKit();
-    }
+    private final Set<TimelineId> stored = new CopyOnWriteArraySet<>(List.of(DELETED, KEPT));
 
     @Test
     void givenATimelineThatIsDeletedWhileItIsCopied_thenTheNextOneIsCopied() {

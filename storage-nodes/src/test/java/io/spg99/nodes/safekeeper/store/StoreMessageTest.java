@@ -8,7 +8,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Safekeepers of two versions work together during an upgrade. */
@@ -21,13 +21,10 @@ class StoreMessageTest {
             String store, Seats seats, boolean lacks, boolean asks, int writers, ActorRef<StoreMessage> from)
             implements StorageMessage {}
 
+    @AutoClose("shutdownTestKit")
     private final ActorTestKit actors = ActorTestKit.create();
-    private final Serialization wire = SerializationExtension.get(actors.system());
 
-    @AfterEach
-    void stop() {
-        actors.shutdownTestKit();
-    }
+    private final Serialization wire = SerializationExtension.get(actors.system());
 
     private <T> T readAs(Class<T> shape, Object message) {
         return wire.deserialize(wire.serialize(message).get(), shape).get();

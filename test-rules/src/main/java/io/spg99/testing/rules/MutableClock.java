@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.database;
+package io.spg99.testing.rules;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -11,7 +11,11 @@ public final class MutableClock extends Clock {
 
     private volatile Instant now = Instant.parse("2026-11-22T10:00:00Z");
 
-    public void advance(Duration step) {
+    public synchronized void set(Instant time) {
+        now = time;
+    }
+
+    public synchronized void advance(Duration step) {
         now = now.plus(step);
     }
 

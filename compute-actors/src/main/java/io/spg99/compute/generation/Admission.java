@@ -35,7 +35,7 @@ final class Admission {
 
     Admission(GenerationContext context) {
         this.context = context;
-        this.tenant = context.spec().tenantOrRole();
+        this.tenant = context.spec().tenant();
         this.createdAt = context.now();
         this.kind = kindOf(context.spec());
     }

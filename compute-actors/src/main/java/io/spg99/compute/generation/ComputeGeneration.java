@@ -116,7 +116,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private static Behavior<GenerationCommand> create(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner, Urgency urgency) {
         // The Database actor may be on another node.
-        spec.tenant().ifPresent(tenant -> LogNames.put(spec.databaseId(), tenant, spec.databaseName()));
+        LogNames.put(spec.databaseId(), spec.tenant(), spec.databaseName());
         Map<String, String> mdc = Map.of(
                 "database", spec.databaseId(),
                 "timeline", spec.base().timeline().value(),

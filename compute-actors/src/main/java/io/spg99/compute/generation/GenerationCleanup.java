@@ -46,10 +46,8 @@ final class GenerationCleanup {
         Path pgdata = run.pgdata(spec);
         inUse.add(pgdata);
         String databaseId = ReplicaServer.databaseOf(spec);
-        // A node of an earlier release may name no tenant.
-        Optional<String> tenant = databaseId.equals(GenerationSpec.SYSTEM_DATABASE_ID)
-                ? Optional.empty()
-                : Optional.of(spec.tenant().orElse(databaseId));
+        Optional<String> tenant =
+                databaseId.equals(GenerationSpec.SYSTEM_DATABASE_ID) ? Optional.empty() : Optional.of(spec.tenant());
         disk.add(pgdata, databaseId, tenant);
     }
 

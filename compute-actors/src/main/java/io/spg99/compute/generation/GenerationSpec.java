@@ -26,7 +26,7 @@ import java.util.OptionalInt;
  * @param wantedSince  when its first client began to wait, if that is known; a tenant's generations start in this order
  * @param previous     no generation between this number and {@code generation} has written; a lower value than 1 means
  *                     that this is not known
- * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
+ * @param tenant       the name of the database's tenant, because tenants take turns
  * @param logical      whether the server has logical replication
  * @param limits       the limits with which the server starts
  * @param locale       the text of a {@link io.spg99.storage.agent.ServerLocale}
@@ -47,7 +47,7 @@ public record GenerationSpec(
         int failures,
         Optional<Instant> wantedSince,
         int previous,
-        Optional<String> tenant,
+        String tenant,
         boolean logical,
         WriteLimits limits,
         Optional<String> locale,
@@ -156,11 +156,6 @@ public record GenerationSpec(
 
     boolean isForJobs() {
         return wantedSince.filter(FOR_JOBS::equals).isPresent();
-    }
-
-    /** A message from an earlier release names no tenant, but each tenant has a role of its own. */
-    String tenantOrRole() {
-        return tenant.orElse(roleName);
     }
 
     Urgency urgency() {

@@ -166,9 +166,7 @@ record PostgresLauncher(
 
     static CpuSharing.Owner cpuOwnerOf(GenerationSpec spec) {
         return new CpuSharing.Owner(
-                spec.tenantOrRole(),
-                ReplicaServer.databaseOf(spec),
-                spec.profile().cpus());
+                spec.tenant(), ReplicaServer.databaseOf(spec), spec.profile().cpus());
     }
 
     void removeLimits(GenerationSpec spec) {

@@ -55,7 +55,7 @@ public final class ReplicaServer {
         this.node = node;
         this.followed = writer.generation();
         this.spec = specOf(id, writer);
-        writer.tenant().ifPresent(tenant -> LogNames.put(spec.databaseId(), tenant, writer.databaseName()));
+        LogNames.put(spec.databaseId(), writer.tenant(), writer.databaseName());
         this.follower = new Follower(node, spec);
         this.charge = node.memory()
                 .request(

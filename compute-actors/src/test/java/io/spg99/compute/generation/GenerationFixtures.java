@@ -37,7 +37,7 @@ public final class GenerationFixtures {
                 failures,
                 wantedSince,
                 0,
-                Optional.empty(),
+                roleName,
                 false,
                 WriteLimits.NONE,
                 Optional.empty(),

@@ -66,7 +66,7 @@ public class GenerationMessagesTest {
                 failures,
                 Optional.empty(),
                 0,
-                Optional.empty(),
+                "tenant",
                 false,
                 WriteLimits.NONE,
                 Optional.empty(),

@@ -127,7 +127,7 @@ final class TestDatabase {
                 0,
                 wantedSince,
                 0,
-                Optional.empty(),
+                role,
                 logical,
                 WriteLimits.NONE,
                 locale,

@@ -201,8 +201,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      *
      * @param timeline the ID of the new timeline, apart from its group; the actor recognizes a repetition by it
      */
-    public record Restore(
-            Copy from, List<String> extensions, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo)
+    public record Restore(Copy from, List<String> extensions, TimelineId timeline, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {
 
         /** The list only allows an early refusal. The seal checks all extensions. */
@@ -218,7 +217,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      *
      * @param timeline as in {@link Restore}
      */
-    public record ChangeGroup(GroupMove move, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo)
+    public record ChangeGroup(GroupMove move, TimelineId timeline, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
     /** See {@link Histories#cancel}. */

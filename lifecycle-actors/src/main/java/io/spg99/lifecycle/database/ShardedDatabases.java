@@ -5,6 +5,7 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.WriterLocation;
+import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
@@ -277,7 +278,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     @Override
     public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
         return switch (request) {
-            case PointRequest.Create create -> changePoint(databaseId, create, newId());
+            case PointRequest.Create create -> changePoint(databaseId, create, Optional.of(newId()));
             case PointRequest.Delete delete -> deletePoint(databaseId, delete);
             case PointRequest.Show show -> askPoints(databaseId, show);
             case PointRequest.NotKeptBy other -> askPoints(databaseId, other);
@@ -309,20 +310,20 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
         return askHistory(databaseId, replyTo -> new Database.Points(request, id, replyTo), createTimeout);
     }
 
-    private static Optional<TimelineId> newId() {
-        return Optional.of(new TimelineId(UUID.randomUUID().toString().replace("-", "")));
+    private static TimelineId newId() {
+        return SealPlans.id(UUID.randomUUID());
     }
 
     @Override
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
-        Optional<TimelineId> timeline = newId();
+        TimelineId timeline = newId();
         return askRepeatable(
                 databaseId, replyTo -> new Database.Restore(from, extensions, timeline, replyTo), createTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> move(String databaseId, GroupMove move) {
-        Optional<TimelineId> timeline = newId();
+        TimelineId timeline = newId();
         return askRepeatable(databaseId, replyTo -> new Database.ChangeGroup(move, timeline, replyTo), createTimeout);
     }
 

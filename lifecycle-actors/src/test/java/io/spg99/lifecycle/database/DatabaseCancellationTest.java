@@ -87,8 +87,8 @@ class DatabaseCancellationTest {
 
         List<Runnable> moveToGroup() {
             GroupMove move = new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), false);
-            return move(() ->
-                    world.database.tell(new Database.ChangeGroup(move, Optional.empty(), world.replies.getRef())));
+            return move(() -> world.database.tell(
+                    new Database.ChangeGroup(move, DatabaseFixtures.newTimeline(), world.replies.getRef())));
         }
 
         List<Runnable> move(Runnable request) {

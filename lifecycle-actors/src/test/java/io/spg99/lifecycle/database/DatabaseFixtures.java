@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.storage.history.TimelineHistories;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Values for tests, with the usual defaults for what a test does not care about. */
@@ -79,7 +81,11 @@ public final class DatabaseFixtures {
     }
 
     public static Database.Restore restore(Copy from, ActorRef<DatabaseReply> replyTo) {
-        return new Database.Restore(from, List.of(), Optional.empty(), replyTo);
+        return new Database.Restore(from, List.of(), newTimeline(), replyTo);
+    }
+
+    public static TimelineId newTimeline() {
+        return SealPlans.id(UUID.randomUUID());
     }
 
     public static Database.Start start(ActorRef<DatabaseReply> replyTo) {

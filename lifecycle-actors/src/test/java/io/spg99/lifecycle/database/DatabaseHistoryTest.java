@@ -165,8 +165,7 @@ class DatabaseHistoryTest {
         TimelineBase base = Samples.RESTORED.timeline();
         TimelineBase made = new TimelineBase(
                 call.request().timeline(), base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal());
-        Sealed sealed =
-                new Sealed("image", made, END, Optional.empty(), List.of(), 10, Optional.empty(), List.of(), effects);
+        Sealed sealed = new Sealed("image", made, END, Optional.empty(), List.of(), 10, 0, List.of(), effects);
         call.answer().complete(new HistoryAnswer.SealMade(sealed));
         return call.request();
     }
@@ -534,16 +533,16 @@ class DatabaseHistoryTest {
 
     private static DatabaseReply repeatRestore(World world, TimelineId timeline) {
         TestProbe<DatabaseReply> caller = KIT.createTestProbe();
-        world.database.tell(new Database.Restore(
-                new Copy(Samples.SOURCE, false), List.of(), Optional.of(timeline), caller.getRef()));
+        world.database.tell(
+                new Database.Restore(new Copy(Samples.SOURCE, false), List.of(), timeline, caller.getRef()));
         return caller.receiveMessage();
     }
 
     private World restoringTo(TimelineId timeline) {
         World world = new World(KIT, histories.services(0));
         world.create();
-        world.deliver(new Database.Restore(
-                new Copy(Samples.SOURCE, false), List.of(), Optional.of(timeline), world.replies.getRef()));
+        world.deliver(
+                new Database.Restore(new Copy(Samples.SOURCE, false), List.of(), timeline, world.replies.getRef()));
         return world;
     }
 
@@ -842,8 +841,8 @@ class DatabaseHistoryTest {
     private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);
 
     private static void changeGroup(World world, SafekeeperGroup from, SafekeeperGroup to, boolean lost) {
-        world.database.tell(
-                new Database.ChangeGroup(new GroupMove(from, to, lost), Optional.empty(), world.replies.getRef()));
+        world.database.tell(new Database.ChangeGroup(
+                new GroupMove(from, to, lost), DatabaseFixtures.newTimeline(), world.replies.getRef()));
     }
 
     private static void endWriterForMove(World world, boolean lost) {
@@ -953,7 +952,7 @@ class DatabaseHistoryTest {
         world.database.tell(new Database.Restore(
                 new Copy(Samples.SOURCE, true, Optional.of("bundled")),
                 List.of("plpgsql", "vector"),
-                Optional.empty(),
+                DatabaseFixtures.newTimeline(),
                 world.replies.getRef()));
         assertTrue(world.replies
                 .expectMessageClass(DatabaseReply.Conflict.class)

@@ -203,7 +203,7 @@ class ShardedDatabasesTest {
                 restore(copy, KIT.<DatabaseReply>createTestProbe().getRef()),
                 new Database.ChangeGroup(
                         new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), true),
-                        Optional.empty(),
+                        DatabaseFixtures.newTimeline(),
                         KIT.<DatabaseReply>createTestProbe().getRef()),
                 new NodeState(
                         "db1",

@@ -26,7 +26,7 @@ public record Sealed(
         Optional<Instant> lastCommitAt,
         List<String> preparedTransactions,
         long storedBytes,
-        Optional<Long> sharedBytes,
+        long sharedBytes,
         List<String> affectedIndexes,
         List<BuildEffect> effects) {
 
@@ -43,20 +43,12 @@ public record Sealed(
             Optional<Instant> lastCommitAt,
             List<String> preparedTransactions,
             long storedBytes) {
-        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.empty(), List.of(), List.of());
+        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, 0, List.of(), List.of());
     }
 
     public Sealed withSharedBytes(long bytes) {
         return new Sealed(
-                image,
-                base,
-                cut,
-                lastCommitAt,
-                preparedTransactions,
-                storedBytes,
-                Optional.of(bytes),
-                affectedIndexes,
-                effects);
+                image, base, cut, lastCommitAt, preparedTransactions, storedBytes, bytes, affectedIndexes, effects);
     }
 
     public Sealed withAffectedIndexes(List<String> indexes) {

@@ -33,11 +33,10 @@ public sealed interface PageserverCommand extends StorageMessage {
      * @param sources Safekeepers that serve it
      * @param over    the generation that wrote it has ended, or a later one began there: no more will follow soon
      * @param booting a generation is starting, for which clients wait: what is due can wait too, until this is told again
-     * @param snapshot the end of the newest snapshot that the sender knows of. An earlier release sends none, and cannot
-     *                read a {@link PageserverReply.Progress}
+     * @param snapshot the end of the newest snapshot that the sender knows of
      * @param checkpoint where the writer's last checkpoint record begins, which may be after {@code end}. It is present
      *                if the writer follows a {@link SnapshotPlan}. Other writers make many checkpoints
-     * @param tenant the name of the database's tenant, because tenants take turns. An earlier release sends none
+     * @param tenant the name of the database's tenant, because tenants take turns
      */
     record Advance(
             TimelineBase base,
@@ -48,9 +47,9 @@ public sealed interface PageserverCommand extends StorageMessage {
             boolean over,
             boolean booting,
             ActorRef<PageserverReply> replyTo,
-            Optional<Lsn> snapshot,
+            Lsn snapshot,
             Optional<Lsn> checkpoint,
-            Optional<String> tenant)
+            String tenant)
             implements PageserverCommand {
 
         public Advance {

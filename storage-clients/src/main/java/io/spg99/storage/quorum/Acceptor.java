@@ -157,9 +157,7 @@ final class Acceptor {
     void onPosition(Position reply) {
         flushed = reply.flushed();
         position = reply;
-        if (reply.source() != null) {
-            source = reply.source();
-        }
+        source = reply.source();
         if (strandedAt != null && reply.flushed().isAfter(strandedAt)) {
             strandedAt = null;
         }

@@ -120,7 +120,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
             Lsn flushed,
             boolean following,
             boolean full,
-            @Nullable WalSource source,
+            WalSource source,
             boolean diskAmple,
             boolean stalled,
             @Nullable Lsn arriving)

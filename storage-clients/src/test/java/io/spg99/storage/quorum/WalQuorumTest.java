@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.safekeeper.SafekeeperCommand;
-import io.spg99.storage.safekeeper.SafekeeperFixtures;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.SafekeeperReply.Promised;
@@ -158,8 +157,20 @@ class WalQuorumTest {
         return asker.expectMessageClass(QuorumReply.Prepared.class);
     }
 
+    private static SafekeeperReply.Position report(
+            SafekeeperId id,
+            TimelineId timeline,
+            int promised,
+            int generation,
+            Lsn flushed,
+            boolean following,
+            boolean full) {
+        return new SafekeeperReply.Position(
+                id, timeline, promised, generation, flushed, following, full, source(id.seat()), true, false, null);
+    }
+
     private void position(SafekeeperId id, ActorRef<SafekeeperReply> to, int generation, long flushed) {
-        to.tell(SafekeeperFixtures.position(id, TIMELINE, generation, generation, at(flushed), true, false));
+        to.tell(report(id, TIMELINE, generation, generation, at(flushed), true, false));
     }
 
     // QuorumDecision
@@ -516,9 +527,7 @@ class WalQuorumTest {
                 flushed.forEach((id, end) -> {
                     if (command instanceof SafekeeperCommand.GetPosition get
                             && id.seat().equals(seat)) {
-                        get.replyTo()
-                                .tell(SafekeeperFixtures.position(
-                                        id, TIMELINE, promised, writtenBy, at(end), true, false));
+                        get.replyTo().tell(report(id, TIMELINE, promised, writtenBy, at(end), true, false));
                     }
                 });
                 return Behaviors.same();
@@ -759,11 +768,11 @@ class WalQuorumTest {
             expect(id, SafekeeperCommand.Detach.class);
             expect(id, SafekeeperCommand.GetPosition.class);
         }
-        replies.tell(SafekeeperFixtures.position(SK1, TIMELINE, 2, 2, at(200), false, false));
+        replies.tell(report(SK1, TIMELINE, 2, 2, at(200), false, false));
         QuorumEvent.Advanced first = advances.receiveMessage();
         assertEquals(at(140), first.end());
         assertTrue(first.over());
-        replies.tell(SafekeeperFixtures.position(SK2, TIMELINE, 2, 2, at(200), false, false));
+        replies.tell(report(SK2, TIMELINE, 2, 2, at(200), false, false));
         assertEquals(at(200), advances.receiveMessage().end());
         // What the writer left may be served now.
         SafekeeperCommand.QuorumPosition served = expect(SK1, SafekeeperCommand.QuorumPosition.class);
@@ -778,7 +787,8 @@ class WalQuorumTest {
         advances.receiveMessage();
         assertFalse(advances.receiveMessage().diskLow());
 
-        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(200), true, false, null, false, false, null));
+        replies.tell(new SafekeeperReply.Position(
+                SK1, TIMELINE, 2, 2, at(200), true, false, source(SK1), false, false, null));
         position(SK2, replies, 2, 200);
 
         assertTrue(advances.receiveMessage().diskLow());
@@ -812,8 +822,6 @@ class WalQuorumTest {
         ActorRef<SafekeeperReply> replies = followed(2);
         WalSource moved = new WalSource(SK1, "elsewhere", 2, null);
         replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(150), true, false, moved, true, false, null));
-        // A report of an earlier release has no address, and changes none.
-        position(SK1, replies, 2, 160);
 
         promise(SK3, 2, history(), 0);
         List<WalSource> donors = establish(SK3).donors();
@@ -824,7 +832,7 @@ class WalQuorumTest {
     }
 
     private static void full(SafekeeperId id, ActorRef<SafekeeperReply> to, long flushed) {
-        to.tell(SafekeeperFixtures.position(id, TIMELINE, 2, 2, at(flushed), true, true));
+        to.tell(report(id, TIMELINE, 2, 2, at(flushed), true, true));
     }
 
     @Test
@@ -875,7 +883,7 @@ class WalQuorumTest {
             if (command instanceof SafekeeperCommand.GetPosition get) {
                 get.replyTo()
                         .tell(new SafekeeperReply.Position(
-                                seat, TIMELINE, 2, 2, at(150), true, full, null, true, stalled, at(190)));
+                                seat, TIMELINE, 2, 2, at(150), true, full, source(seat), true, stalled, at(190)));
             }
             return Behaviors.same();
         })));

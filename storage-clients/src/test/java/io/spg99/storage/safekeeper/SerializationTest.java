@@ -1,6 +1,5 @@
 package io.spg99.storage.safekeeper;
 
-import static io.spg99.storage.safekeeper.SafekeeperFixtures.position;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -98,7 +97,6 @@ class SerializationTest {
         check(new SafekeeperReply.Refused(SK, TIMELINE, 3, 3, true));
         check(new SafekeeperReply.UnknownTimeline(SK, TIMELINE));
         check(new SafekeeperReply.Established(SK, TIMELINE, 3, END));
-        check(position(SK, TIMELINE, 3, 3, END, true, true));
         check(new SafekeeperReply.Position(SK, TIMELINE, 3, 3, END, true, true, SOURCE, true, false, null));
         check(new SafekeeperReply.Stranded(SK, TIMELINE, 3, END));
         check(new SafekeeperReply.Detached(SK, TIMELINE, 3));

@@ -92,9 +92,6 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** Who is told of snapshots; a database has one actor, and another after it has moved. */
     private static final int MOST_ASKERS = 4;
 
-    /** A writer of an earlier release hears of progress once it is ahead of it by this many times the WAL of one snapshot. */
-    private static final int FAR_AHEAD = 8;
-
     /** A writer that has had no snapshot for this long may have begun other work. */
     private static final Duration COST_LIFETIME = Duration.ofMinutes(2);
 
@@ -246,13 +243,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         awaited = latest.filter(known -> known.end().equals(advance.end()) && !known.booting() && !advance.booting())
                 .filter(known -> !bringsCheckpoint(advance, known))
                 .isPresent();
-        boolean farAhead = advance.snapshot().isEmpty()
-                && working.filter(
-                                work -> advance.end().isAfter(work.upTo().plus(FAR_AHEAD * settings.walForSnapshot())))
-                        .isPresent()
-                && isAdvancing();
-        if (askers.add(advance.replyTo()) || awaited || farAhead) {
-            // The database may have missed the answer. An earlier release takes a repetition as a sign of progress.
+        if (askers.add(advance.replyTo()) || awaited) {
+            // The database may have missed the answer.
             snapshot.ifPresent(known -> advance.replyTo().tell(known));
         }
         boolean anew =
@@ -316,10 +308,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                 .orElse(replayCost);
         ReplayCost told = clock.instant().isBefore(costCurrentUntil) ? cost : cost.outdated();
         SnapshotPlan plan = new SnapshotPlan(currentGap(), gap > settings.walForSnapshot(), working.isPresent());
-        latest.filter(advance -> advance.snapshot().isPresent())
-                .ifPresent(advance -> advance.replyTo()
-                        .tell(new PageserverReply.Progress(
-                                timeline, told, advance.checkpoint().map(named -> plan))));
+        latest.ifPresent(advance -> advance.replyTo()
+                .tell(new PageserverReply.Progress(
+                        timeline, told, advance.checkpoint().map(named -> plan))));
     }
 
     private long currentGap() {
@@ -401,17 +392,13 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                                 failure == null ? new Done(job.end(), result) : new Failed(describe(failure)));
     }
 
-    /** An earlier release names no tenant, so each of its timelines counts as one. */
     private Requester requester() {
-        return new Requester(
-                latest.flatMap(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
+        return new Requester(latest.map(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
     }
 
     /** The database knows the snapshots from before this actor's start, and those of other Pageservers. */
     private Lsn snapshotEnd(PageserverCommand.Advance advance) {
-        return Lsn.max(
-                snapshot.map(PageserverReply.Snapshot::end).orElse(Lsn.ZERO),
-                advance.snapshot().orElse(advance.base().end()));
+        return Lsn.max(snapshot.map(PageserverReply.Snapshot::end).orElse(Lsn.ZERO), advance.snapshot());
     }
 
     private Behavior<Message> onOld() {

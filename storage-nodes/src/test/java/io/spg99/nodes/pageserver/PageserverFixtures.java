@@ -91,9 +91,9 @@ public final class PageserverFixtures {
                 over,
                 booting,
                 replyTo,
+                base.end(),
                 Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
+                base.timeline().value());
     }
 
     public static QuorumCommand.Prepare prepare(

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.StorageMessage;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
@@ -43,8 +42,6 @@ import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -178,7 +175,15 @@ class PageserverTest {
     }
 
     private void expectSnapshot(long end) {
-        asker.expectMessage(snapshot(end));
+        expectAfterProgress(snapshot(end));
+    }
+
+    private void expectAfterProgress(PageserverReply expected) {
+        PageserverReply reply = asker.receiveMessage();
+        while (reply instanceof PageserverReply.Progress) {
+            reply = asker.receiveMessage();
+        }
+        assertEquals(expected, reply);
     }
 
     @Test
@@ -200,7 +205,7 @@ class PageserverTest {
         maker.newest = Optional.of(new Lsn(0x1001000));
         maker.storedBytes = 2000;
         advance(0x1401000, false);
-        asker.expectMessage(new PageserverReply.Snapshot(
+        expectAfterProgress(new PageserverReply.Snapshot(
                 BASE.timeline(), new Lsn(0x1001000), new Lsn(0x1000000), 2000, Optional.empty(), 0));
     }
 
@@ -230,24 +235,6 @@ class PageserverTest {
         expectSnapshot(0x9401000);
     }
 
-    @Test
-    void givenALongSnapshot_whenTheWriterIsFarAhead_thenItHearsTheNewestSnapshotAgain() throws Exception {
-        advance(0x1001000, true);
-        maker.next();
-        expectSnapshot(0x1001000);
-        maker.blocked = true;
-        advance(0x1401000, false);
-        maker.next();
-
-        advance(0x1801000, false);
-        advance(0x4001000, false);
-        pageserver.tell(new PageserverCommand.Forget(BASE.timeline(), asker.getRef()));
-
-        expectSnapshot(0x1001000);
-        asker.expectMessage(new PageserverReply.Forgotten(BASE.timeline()));
-    }
-
-    /** Sends an Advance as this release does. */
     private void report(ActorRef<PageserverCommand> told, TimelineBase base, Lsn snapshot, long wal, boolean over) {
         told.tell(new PageserverCommand.Advance(
                 base,
@@ -258,9 +245,9 @@ class PageserverTest {
                 over,
                 false,
                 asker.getRef(),
-                Optional.of(snapshot),
+                snapshot,
                 Optional.empty(),
-                Optional.empty()));
+                base.timeline().value()));
     }
 
     private static TimelineBase base(int number) {
@@ -355,27 +342,8 @@ class PageserverTest {
         KIT.stop(pageserver);
     }
 
-    /** What the previous release has of {@link PageserverCommand.Advance}, in part. */
-    record PreviousAdvance(String image, Lsn end, List<String> sources, boolean over) implements StorageMessage {}
-
     @Test
-    void givenAnAdvanceBetweenTwoReleases_thenEachReadsThatOfTheOther() {
-        Serialization serialization = SerializationExtension.get(KIT.system());
-        PreviousAdvance previous = new PreviousAdvance("image", BASE.end(), List.of(), true);
-        int serializer = serialization.findSerializerFor(previous).identifier();
-
-        PageserverCommand.Advance read = (PageserverCommand.Advance) serialization
-                .deserialize(
-                        serialization.serialize(previous).get(), serializer, PageserverCommand.Advance.class.getName())
-                .get();
-
-        assertEquals(Optional.empty(), read.snapshot());
-        assertEquals(Optional.empty(), read.checkpoint());
-        assertEquals(
-                previous,
-                serialization
-                        .deserialize(serialization.serialize(read).get(), serializer, PreviousAdvance.class.getName())
-                        .get());
+    void givenProgressWithAPlan_whenSerialized_thenItComesBackTheSame() {
         KIT.serializationTestKit()
                 .verifySerialization(
                         new PageserverReply.Progress(
@@ -394,6 +362,7 @@ class PageserverTest {
         advance(told, 0x1001000, true, false);
         assertFalse(maker.next().mayWait());
         expectSnapshot(0x1001000);
+        asker.expectMessageClass(PageserverReply.Progress.class);
         return told;
     }
 
@@ -408,9 +377,9 @@ class PageserverTest {
                 false,
                 false,
                 asker.getRef(),
-                Optional.of(new Lsn(0x1001000)),
+                new Lsn(0x1001000),
                 Optional.of(new Lsn(checkpoint)),
-                Optional.empty()));
+                "tenant"));
     }
 
     private void expectPlan(long gap, boolean costly) {
@@ -478,6 +447,7 @@ class PageserverTest {
         maker.cost = Optional.empty();
         advance(told, 0x1002000, true, false);
         expectSnapshot(0x1002000);
+        asker.expectMessageClass(PageserverReply.Progress.class);
 
         checkpointed(told, 0x1002000, 0x1003000);
 

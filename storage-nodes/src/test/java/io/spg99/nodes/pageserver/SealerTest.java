@@ -213,8 +213,7 @@ class SealerTest {
         assertEquals(Optional.of(List.of()), SealedLogins.read(timelines.objects, request.timeline()));
         assertNotEquals(parent.base.systemIdentifier(), sealed.base().systemIdentifier());
         assertTrue(sealed.storedBytes() < 100_000, "it shares the parent's layers: " + sealed.storedBytes());
-        assertEquals(
-                Optional.of(snapshot.layers().stream().mapToLong(Layer::bytes).sum()), sealed.sharedBytes());
+        assertEquals(snapshot.layers().stream().mapToLong(Layer::bytes).sum(), sealed.sharedBytes());
         assertArrayEquals(sealed.base().firstWal(), sealer.seal(request).base().firstWal(), "a repetition");
         Timeline branch = started(request);
         try (Connection connection = branch.connect()) {

@@ -559,7 +559,7 @@ final class TestTimelines implements AutoCloseable {
                     0,
                     Optional.empty(),
                     0,
-                    Optional.empty(),
+                    ROLE,
                     logical,
                     WriteLimits.NONE,
                     Optional.empty(),

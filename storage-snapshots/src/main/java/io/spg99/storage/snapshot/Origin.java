@@ -114,8 +114,7 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         write(out, sealed.preparedTransactions());
         out.bytes(ManifestCodec.encode(first));
         List<String> notes = new ArrayList<>(sealed.affectedIndexes());
-        // A node of format 9 cannot read notes, and may have to read any timeline of PostgreSQL 17.
-        for (BuildEffect effect : sealed.image().startsWith("pg17") ? List.<BuildEffect>of() : sealed.effects()) {
+        for (BuildEffect effect : sealed.effects()) {
             notes.add(String.join("\t", "", effect.kind(), effect.name(), effect.message()));
         }
         if (!notes.isEmpty()) {

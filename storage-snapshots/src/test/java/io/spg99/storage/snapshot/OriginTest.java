@@ -122,13 +122,13 @@ class OriginTest {
     }
 
     @Test
-    void givenEffectsOnPostgres17_whenEncoded_thenTheBytesHaveNothingNew() {
+    void givenEffectsOnPostgres17_whenEncoded_thenTheyAreKept() throws Exception {
         Origin plain = sample();
         Sealed sealed = plain.sealed().withEffects(List.of(new BuildEffect("rebuilt_index", "a", "It is rebuilt.")));
 
-        assertArrayEquals(
-                plain.encode(),
-                new Origin(sealed, plain.source(), plain.owner(), plain.madeAt(), plain.first()).encode());
+        byte[] bytes = new Origin(sealed, plain.source(), plain.owner(), plain.madeAt(), plain.first()).encode();
+
+        assertEquals(sealed.effects(), Origin.decode("origin", bytes).sealed().effects());
     }
 
     @Test

@@ -40,13 +40,11 @@ import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -210,8 +208,7 @@ public final class Restoration {
                         .withMaxPause(asked.maxPause())
                         .keepingSlots(!hasSlots(database)))
                 .orElseGet(() -> PreparedResets.complete(database.spec(), asked));
-        TimelineId timeline =
-                newTimeline(restore.timeline(), database.spec().timeline().group());
+        TimelineId timeline = restore.timeline().in(database.spec().timeline().group());
         return start(database, from, timeline, restore.extensions(), restore.replyTo());
     }
 
@@ -232,20 +229,14 @@ public final class Restoration {
                 .orElseGet(() -> start(
                         database,
                         SealPlans.move(database, move),
-                        newTimeline(change.timeline(), move.to()),
+                        change.timeline().in(move.to()),
                         List.of(),
                         change.replyTo()));
     }
 
     private Optional<Step.Go> answerIfRepeated(
-            Existing database, Optional<TimelineId> timeline, ActorRef<DatabaseReply> replyTo) {
-        return timeline.flatMap(asked -> new RepeatedRestore(database, asked).answer(status))
-                .map(reply -> actor.reply(replyTo, reply));
-    }
-
-    /** The request of an earlier release names no timeline. */
-    private static TimelineId newTimeline(Optional<TimelineId> asked, SafekeeperGroup group) {
-        return asked.orElseGet(() -> SealPlans.id(UUID.randomUUID())).in(group);
+            Existing database, TimelineId timeline, ActorRef<DatabaseReply> replyTo) {
+        return new RepeatedRestore(database, timeline).answer(status).map(reply -> actor.reply(replyTo, reply));
     }
 
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */

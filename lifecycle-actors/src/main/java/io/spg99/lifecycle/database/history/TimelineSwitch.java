@@ -47,10 +47,8 @@ public record TimelineSwitch(
         Instant now = actor.now();
         Measures known = storage.known(database);
 
-        long inherited = sealed.sharedBytes()
-                .or(() -> known.live().map(live -> live.own() + live.shared()))
-                .orElse(0L);
-        Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), inherited));
+        Measures measures =
+                SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), sealed.sharedBytes()));
         int lastGeneration = Math.max(
                 database.nextGeneration() - 1,
                 known.archive().map(Measures.Archive::promised).orElse(0));

@@ -206,9 +206,8 @@ public final class Creation {
         Instant now = actor.now();
         Optional<Instant> at =
                 database.spec().from().flatMap(from -> from.source().at()).or(sealed::lastCommitAt);
-        Measures measures = SealPlans.measures(sealed, now)
-                .with(new Measures.Live(
-                        sealed.storedBytes(), sealed.sharedBytes().orElse(0L)));
+        Measures measures =
+                SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), sealed.sharedBytes()));
         Lsn cut =
                 database.spec().from().map(from -> from.source().lsnOf(sealed)).orElse(sealed.cut());
         return Step.go(

@@ -326,9 +326,9 @@ public final class StorageProgress {
                 advanced.over(),
                 database.lifecycle() == Lifecycle.BOOTING,
                 pageserverReplies,
-                Optional.of(snapshotEnd(database)),
+                snapshotEnd(database),
                 plannedCheckpoint(database),
-                Optional.of(database.spec().tenant()))));
+                database.spec().tenant())));
         told = owner;
         actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }

@@ -121,7 +121,7 @@ class ReplicasTest {
                 0,
                 Optional.empty(),
                 0,
-                Optional.empty(),
+                "tenant",
                 false,
                 WriteLimits.NONE,
                 Optional.empty(),

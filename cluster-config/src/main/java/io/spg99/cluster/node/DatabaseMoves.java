@@ -60,8 +60,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
         this.states = new NodeStates(
                 node.resources().storage().builds()::names,
                 Optional.of(compute.memory()),
-                (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build),
-                member -> true);
+                (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build));
         this.placement = new Placement(here, states, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
         states.reportLightUse(compute.cpu()::hasLightUse);

@@ -34,7 +34,6 @@ import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.LineageChunking;
-import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
@@ -86,7 +85,7 @@ final class PageserverRole {
         Path postgres = node.settings().postgres();
         Clock clock = ClusterClock.CLOCK;
         WalUploader uploader =
-                new WalUploader(objects, identity, () -> true, node.resources().meters(), LineageChunking.of(config));
+                new WalUploader(objects, identity, node.resources().meters(), LineageChunking.of(config));
         boolean patches = allowsPatches(config);
         RedoWorker worker = RedoWorker.open(
                         storage.binaries(),
@@ -98,7 +97,6 @@ final class PageserverRole {
                         postgres.resolve("redo"),
                         settings,
                         clock,
-                        () -> ManifestFormat.VERSION_2_IF_LARGE,
                         uploader)
                 .withPatches(() -> patches)
                 .keepingFiles(config.getBytes("spg99.pageserver.kept-files-size"));
@@ -135,8 +133,7 @@ final class PageserverRole {
                         identity,
                         library,
                         postgres.resolve("repair"),
-                        settings,
-                        () -> ManifestFormat.VERSION_2_IF_LARGE),
+                        settings),
                 postgres.resolve("repair-objects"),
                 new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING));
         PageserverInspections inspections = new PageserverInspections(

@@ -9,7 +9,6 @@ import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
-import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
@@ -49,9 +48,9 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 config.getBytes(SafekeeperSettings.MAX_WAL),
                 config.getBoolean(SafekeeperSettings.AT_ONCE),
                 settings.group(),
-                new LineageCuts(LineageChunking.of(config), urgent -> true));
+                LineageCuts.of(config));
 
-        Behavior<SafekeeperCommand> behavior = Safekeeper.create(safekeeper, () -> {}, () -> {}, () -> false);
+        Behavior<SafekeeperCommand> behavior = Safekeeper.create(safekeeper, () -> {}, () -> {});
         return Behaviors.<SafekeeperCommand>setup(context -> {
             context.getSystem()
                     .systemActorOf(

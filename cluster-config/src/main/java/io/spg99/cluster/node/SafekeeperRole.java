@@ -6,7 +6,6 @@ import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
-import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -41,7 +40,7 @@ final class SafekeeperRole {
     void start() throws IOException {
         NodeSettings settings = node.settings();
         TlsIdentity identity = node.pki().internal(TlsIdentity.SAFEKEEPER);
-        LineageCuts cuts = new LineageCuts(LineageChunking.of(node.config()), urgent -> true);
+        LineageCuts cuts = LineageCuts.of(node.config());
         for (String name : settings.safekeepers()) {
             SafekeeperId id = new SafekeeperId(name);
             Path directory = settings.data().resolve("safekeepers").resolve(name);
@@ -63,8 +62,7 @@ final class SafekeeperRole {
                     Safekeeper.create(
                             safekeeper,
                             () -> catchingUp.remove(id),
-                            () -> failures.put(group().qualify(name), System.nanoTime()),
-                            () -> false),
+                            () -> failures.put(group().qualify(name), System.nanoTime())),
                     "safekeeper-" + name);
         }
     }

@@ -137,7 +137,7 @@ class LongListsTest {
             @Override
             public void tell(String databaseId, Database.Move move) {}
         };
-        NodeStates states = new NodeStates(Set::of, Optional.empty(), (node, build) -> false, node -> false);
+        NodeStates states = new NodeStates(Set::of, Optional.empty(), (node, build) -> false);
         ActorRef<GenerationHost.Request> host = system.systemActorOf(Behaviors.ignore(), "host", Props.empty());
         system.systemActorOf(Evacuation.create("node", host, none, states), "evacuation", Props.empty())
                 .tell(new Evacuation.Hosting(Set.copyOf(runs)));

@@ -13,7 +13,6 @@ import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.snapshot.WalHold;
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -34,9 +33,6 @@ import org.slf4j.LoggerFactory;
 record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatements) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
-
-    /** The timeout of a probe. It is longer than any delay that a busy machine causes. */
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(20);
 
     /** The timeout of each query about statements. It is short because a stop waits for the last poll. */
     private static final Duration STATEMENTS_TIMEOUT = Duration.ofSeconds(2);
@@ -120,22 +116,6 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT);
                 Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_switch_wal()");
-        }
-    }
-
-    /**
-     * Checks that the server still answers a new connection.
-     *
-     * @throws IOException if it does not answer in time
-     */
-    void probe(WriterAddress writer) throws IOException {
-        try (Connection connection = AgentSession.open(socket(writer), PROBE_TIMEOUT)) {
-            LOG.debug("it answers: server={}", connection);
-        } catch (SQLException e) {
-            // Any error but a timeout is an answer, too.
-            if (e.getCause() instanceof SocketTimeoutException) {
-                throw new IOException("PostgreSQL does not respond: limit=" + PROBE_TIMEOUT, e);
-            }
         }
     }
 

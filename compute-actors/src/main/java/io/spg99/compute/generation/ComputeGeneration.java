@@ -204,7 +204,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
             case GenerationCommand.CustomerWaits waits -> admission.raise();
             case GenerationCommand.Attend attend -> monitor.sampleOften();
-            case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Probe probe -> probes.onRequest();
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
@@ -292,7 +291,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case PROBE_COMMITS -> probes.onEnded();
-            case PROBE, REPORT_PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE, RESUME_BACKENDS -> {}
+            case REPORT_PROBE, POLL_REPLAY, SET_MAX_WAL_SIZE, RESUME_BACKENDS -> {}
             case KEEP_SNAPSHOT -> standby.follower().usage().ifPresent(memory::onSampled);
             case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
@@ -321,7 +320,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** The failure policy of each step. Only the steps of the start, the probe and the limits are fatal. */
     private void onStepFailed(Step step, String reason) {
         switch (step) {
-            case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE, WRITE_LIMITS ->
+            case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, WRITE_LIMITS ->
                 onFatalStepFailed(step, reason);
             case SAMPLE,
                     MEASURE,

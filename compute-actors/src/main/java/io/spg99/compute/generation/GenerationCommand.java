@@ -84,11 +84,6 @@ public sealed interface GenerationCommand extends ComputeMessage {
      */
     record LastUsed(Optional<Instant> when) implements GenerationCommand {}
 
-    /** Log in to the server, and end it if that times out. It replaces {@link Probe} beside format 13. No answer. */
-    enum Look implements GenerationCommand {
-        INSTANCE
-    }
-
     /**
      * Prove that the writer could commit. It needs format 14. Answer: {@link GenerationEvent.Probed} when the probe has
      * passed, and at once if an earlier probe is still running.

@@ -29,11 +29,6 @@ public interface PeerNodes {
         return true;
     }
 
-    /** Whether the node understands {@link GenerationCommand.Probe}. */
-    default boolean knowsProbes(Address node) {
-        return false;
-    }
-
     /** Returns this node's ledger, if it counts memory. */
     default Optional<MemoryLedger> memoryHere() {
         return Optional.empty();

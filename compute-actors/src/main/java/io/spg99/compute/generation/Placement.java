@@ -218,11 +218,6 @@ public final class Placement
     }
 
     @Override
-    public boolean knowsProbes(String databaseId, int generation) {
-        return addressOf(databaseId, generation).map(peers::knowsProbes).orElse(true);
-    }
-
-    @Override
     public synchronized void avoidNodeOf(String databaseId, int generation) {
         avoided.keySet().removeIf(id -> hungOn(id).isEmpty());
         Place place = running.getOrDefault(new Run(databaseId, generation), Place.HERE);

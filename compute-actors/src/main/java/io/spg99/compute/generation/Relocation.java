@@ -53,11 +53,6 @@ public interface Relocation {
         return false;
     }
 
-    /** Returns true if the generation's node understands {@link GenerationCommand.Probe}, and the rest of format 14. */
-    default boolean knowsProbes(String databaseId, int generation) {
-        return false;
-    }
-
     /** Keeps the database's next servers away from the node of this generation for a while, if there are other nodes. */
     default void avoidNodeOf(String databaseId, int generation) {}
 

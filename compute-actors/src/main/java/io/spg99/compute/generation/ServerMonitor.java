@@ -306,14 +306,6 @@ final class ServerMonitor {
         }
     }
 
-    /** Starts a step that fails if the server no longer answers. */
-    void probe() {
-        if (context.canStart(Step.PROBE)) {
-            WriterAddress address = server.address();
-            context.steps().run(Step.PROBE, () -> node.queries().probe(address));
-        }
-    }
-
     void onLogAvailable() {
         context.timers().startSingleTimer(Timer.FORWARD_LOG, LOG_DELAY);
     }

@@ -28,8 +28,6 @@ enum Step {
     CHECKPOINT,
     /** Changes the distance between PostgreSQL's own checkpoints. */
     SET_MAX_WAL_SIZE,
-    /** Checks that the server still answers. */
-    PROBE("LOOK"),
     /** Checks that the writer could commit. */
     PROBE_COMMITS,
     /** Tells the owner what that check is waiting for. */

@@ -118,7 +118,6 @@ public class GenerationMessagesTest {
                 GenerationCommand.PrepareHandOver.INSTANCE,
                 new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED), Optional.empty()),
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
-                GenerationCommand.Look.INSTANCE,
                 GenerationCommand.Probe.INSTANCE,
                 GenerationCommand.CustomerWaits.INSTANCE,
                 GenerationCommand.Attend.INSTANCE,

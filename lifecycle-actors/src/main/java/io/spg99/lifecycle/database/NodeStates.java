@@ -15,7 +15,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -31,7 +30,6 @@ public final class NodeStates implements PeerNodes {
     private final Supplier<Set<String>> ownBuilds;
     private final Optional<MemoryLedger> ownMemory;
     private final BiPredicate<Address, String> declaresBuild;
-    private final Predicate<Address> knowsProbes;
 
     /** The databases that stay on this node during a drain, because no other node has memory for them. */
     private final Set<String> withoutRoom = ConcurrentHashMap.newKeySet();
@@ -41,14 +39,11 @@ public final class NodeStates implements PeerNodes {
     /**
      * @param ownBuilds returns the names of this node's PostgreSQL builds, without blocking
      * @param declaresBuild says, without blocking, whether a node that sends no state has a build
-     * @param knowsProbes says, without blocking, whether a node has format 14
      */
     public NodeStates(
             Supplier<Set<String>> ownBuilds,
             Optional<MemoryLedger> ownMemory,
-            BiPredicate<Address, String> declaresBuild,
-            Predicate<Address> knowsProbes) {
-        this.knowsProbes = knowsProbes;
+            BiPredicate<Address, String> declaresBuild) {
         this.declaresBuild = declaresBuild;
         this.ownBuilds = ownBuilds;
         this.ownMemory = ownMemory;
@@ -57,11 +52,6 @@ public final class NodeStates implements PeerNodes {
     @Override
     public Optional<MemoryLedger> memoryHere() {
         return ownMemory;
-    }
-
-    @Override
-    public boolean knowsProbes(Address node) {
-        return knowsProbes.test(node);
     }
 
     @Override

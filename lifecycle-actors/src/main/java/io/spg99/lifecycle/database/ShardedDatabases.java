@@ -72,8 +72,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     private final CompletableFuture<DatabaseServices> hosted = new CompletableFuture<>();
 
     /** Knows no node until this one runs databases. */
-    private volatile NodeStates states =
-            new NodeStates(Set::of, Optional.empty(), (node, build) -> false, node -> false);
+    private volatile NodeStates states = new NodeStates(Set::of, Optional.empty(), (node, build) -> false);
 
     /** The databases whose latest request from this node has timed out. */
     private final Set<String> unanswered = ConcurrentHashMap.newKeySet();

@@ -93,7 +93,7 @@ public final class DatabaseFixtures {
     }
 
     public static NodeStates nodeStates() {
-        return new NodeStates(Set::of, Optional.empty(), (node, build) -> false, node -> false);
+        return new NodeStates(Set::of, Optional.empty(), (node, build) -> false);
     }
 
     public static HistoryServices historyServices(TimelineHistories timelines, int recovery, StorageLags lags) {

@@ -112,7 +112,6 @@ class DatabaseProblemsTest {
 
     @Test
     void givenAWriterThatIsReplacedForHanging_thenItIsCounted() {
-        world.knowsProbes.set(true);
         world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
         for (int check = 0; check < 6; check++) {
             world.report(new GenerationEvent.Probed(2, GenerationEvent.Probed.Stage.DISK, false, false));
@@ -158,7 +157,6 @@ class DatabaseProblemsTest {
 
     @Test
     void givenAProbeThatWaitsForFullSafekeepers_whenTheWriterIsLost_thenNoCauseStays() {
-        world.knowsProbes.set(true);
         world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
         world.awaitIdle();
         Map<SafekeeperId, String> unable = SafekeeperId.ALL.stream().collect(toMap(seat -> seat, seat -> "is full"));

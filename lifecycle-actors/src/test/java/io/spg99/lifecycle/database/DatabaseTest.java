@@ -282,7 +282,6 @@ class DatabaseTest {
     @Test
     void givenAWakeForEach_thenItIsInTheBackgroundUntilACustomerWaits() {
         world.create();
-        world.knowsProbes.set(true);
         world.database.tell(new Database.ClientWaits(new ClientOrigin("web", "10.0.0.7", "spg99 each")));
         world.demand(Optional.of(Samples.AT));
         world.prepared(world.expectPrepare(2));
@@ -292,7 +291,7 @@ class DatabaseTest {
 
         world.database.tell(new Database.ClientWaits(new ClientOrigin("web", "10.0.0.8", "shop")));
 
-        world.generation.expectMessage(GenerationCommand.CustomerWaits.INSTANCE);
+        Awaitility.await().until(() -> world.awaitedByCustomers.equals(List.of(2)));
     }
 
     @Test

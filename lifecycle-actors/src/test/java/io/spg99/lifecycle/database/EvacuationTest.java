@@ -33,7 +33,7 @@ class EvacuationTest {
     private static final class TestNode {
         final ActorTestKit kit = ShardingKit.node();
         final MemoryLedger memory = new MemoryLedger(InstantSource.system());
-        final NodeStates states = new NodeStates(Set::of, Optional.of(memory), (node, build) -> false, node -> false);
+        final NodeStates states = new NodeStates(Set::of, Optional.of(memory), (node, build) -> false);
         final ShardedDatabases databases = ShardingKit.host(
                 kit.system(), ShardingKit.services(kit, kit.system().ignoreRef()), states);
         final ActorRef<Evacuation.Message> evacuation;

@@ -158,8 +158,8 @@ final class World {
     /** Whether the writer's node wants to know when the database was last used. */
     final AtomicBoolean countsMemory = new AtomicBoolean();
 
-    /** Whether the writer's node knows probes. */
-    final AtomicBoolean knowsProbes = new AtomicBoolean();
+    /** The generations that were told that a customer waits for them. */
+    final List<Integer> awaitedByCustomers = new CopyOnWriteArrayList<>();
 
     /** The generations whose nodes are to be avoided. */
     final List<Integer> avoided = new CopyOnWriteArrayList<>();
@@ -284,11 +284,6 @@ final class World {
                             }
 
                             @Override
-                            public boolean knowsProbes(String databaseId, int number) {
-                                return knowsProbes.get();
-                            }
-
-                            @Override
                             public void avoidNodeOf(String databaseId, int number) {
                                 avoided.add(number);
                             }
@@ -373,6 +368,7 @@ final class World {
                     case GenerationCommand.Recover recover -> recovering.add(spec.generation());
                     case GenerationCommand.Measure measure -> measured.add(spec.generation());
                     case GenerationCommand.Probe probe -> probed.add(spec.generation());
+                    case GenerationCommand.CustomerWaits waits -> awaitedByCustomers.add(spec.generation());
                     case GenerationCommand.Attend attend -> attended.add(spec.generation());
                     case GenerationCommand.ShareWorkingSet share -> shared.add(spec.generation());
                     case GenerationCommand.TimelineAt timeline -> timelines.add(timeline);

@@ -43,7 +43,6 @@ class WriterWatchTest {
 
     @BeforeEach
     void aWriter() {
-        world.knowsProbes.set(true);
         world.create();
         world.wake(2);
         advanced(END);
@@ -204,16 +203,5 @@ class WriterWatchTest {
                 0,
                 Optional.empty(),
                 Duration.ZERO);
-    }
-
-    @Test
-    void givenAWriterOnAnOlderNode_thenItGetsOnlyTheCommandThatItKnows() {
-        world.knowsProbes.set(false);
-        world.renew(1, 0);
-        seconds(12);
-        unanswered();
-
-        world.generation.expectMessage(GenerationCommand.Look.INSTANCE);
-        assertEquals(List.of(), world.probed);
     }
 }

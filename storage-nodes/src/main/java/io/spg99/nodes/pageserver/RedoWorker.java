@@ -1,6 +1,5 @@
 package io.spg99.nodes.pageserver;
 
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.nodes.pageserver.commit.CommitCollector;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.file.FileTree;
@@ -15,7 +14,6 @@ import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.WalBlocks;
-import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -51,7 +49,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,9 +72,7 @@ public final class RedoWorker implements SnapshotMaker {
     private final RedoDirectories directories;
     private final PageserverSettings settings;
     private final Clock clock;
-    private final Supplier<ManifestFormat> format;
     private final WalUploader uploader;
-    private final BooleanSupplier mayDelete;
     private final BooleanSupplier mayPatch;
     private final long keptBytes;
     private final KeptDirectories kept;
@@ -98,9 +93,7 @@ public final class RedoWorker implements SnapshotMaker {
      * @param directory made if missing; the PostgreSQL user must be able to reach it. What an earlier run of the program left
      *                  there is removed
      * @param identity  for Safekeepers, which let it read what two of them have
-     * @param format    asked for each snapshot
-     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice.
-     *                  While it says that a node of an older version may be in the cluster, nothing is deleted
+     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice
      */
     public static RedoWorker open(
             PostgresBinaries binaries,
@@ -112,49 +105,10 @@ public final class RedoWorker implements SnapshotMaker {
             Path directory,
             PageserverSettings settings,
             Clock clock,
-            Supplier<ManifestFormat> format,
             WalUploader uploader)
             throws IOException {
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(
-                replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt, () -> false, 0);
-    }
-
-    /** A worker that archives raw segments, which every release reads. */
-    public static RedoWorker open(
-            PostgresBinaries binaries,
-            OsUser user,
-            BaseFiles images,
-            ObjectStore objects,
-            TlsIdentity identity,
-            ReadThroughLibrary library,
-            Path directory,
-            PageserverSettings settings,
-            Clock clock,
-            Supplier<ManifestFormat> format)
-            throws IOException {
-        WalUploader uploader =
-                new WalUploader(objects, identity, () -> false, new CompositeMeterRegistry(), LineageChunking.DEFAULT);
-        Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true, () -> false, 0);
-    }
-
-    /** A worker for a platform on which every program reads all manifest versions and compressed WAL. */
-    public static RedoWorker open(
-            PostgresBinaries binaries,
-            OsUser user,
-            BaseFiles images,
-            ObjectStore objects,
-            TlsIdentity identity,
-            ReadThroughLibrary library,
-            Path directory,
-            PageserverSettings settings,
-            Clock clock)
-            throws IOException {
-        WalUploader uploader =
-                new WalUploader(objects, identity, () -> true, new CompositeMeterRegistry(), LineageChunking.DEFAULT);
-        Supplier<ManifestFormat> format = () -> ManifestFormat.VERSION_2_IF_LARGE;
-        return open(binaries, user, images, objects, identity, library, directory, settings, clock, format, uploader);
+        return new RedoWorker(replayer, objects, identity, clock, uploader, () -> false, 0);
     }
 
     private RedoWorker(
@@ -162,9 +116,7 @@ public final class RedoWorker implements SnapshotMaker {
             ObjectStore objects,
             TlsIdentity identity,
             Clock clock,
-            Supplier<ManifestFormat> format,
             WalUploader uploader,
-            BooleanSupplier mayDelete,
             BooleanSupplier mayPatch,
             long keptBytes) {
         this.replayer = replayer;
@@ -174,9 +126,7 @@ public final class RedoWorker implements SnapshotMaker {
         this.directories = replayer.directories();
         this.settings = replayer.settings();
         this.clock = clock;
-        this.format = format;
         this.uploader = uploader;
-        this.mayDelete = mayDelete;
         this.mayPatch = mayPatch;
         this.keptBytes = keptBytes;
         this.kept = new KeptDirectories(directories, keptBytes, KeptDirectories.IDLE_LIMIT, replayer.readers());
@@ -186,10 +136,10 @@ public final class RedoWorker implements SnapshotMaker {
     /**
      * Returns a worker to use instead of this one, which stores scattered changes as patches.
      *
-     * @param allowed asked for each snapshot that would have some; it may block
+     * @param allowed asked for each snapshot that would have some
      */
     public RedoWorker withPatches(BooleanSupplier allowed) {
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, mayDelete, allowed, keptBytes);
+        return new RedoWorker(replayer, objects, identity, clock, uploader, allowed, keptBytes);
     }
 
     /**
@@ -198,7 +148,7 @@ public final class RedoWorker implements SnapshotMaker {
      * @param bytes the limit for all timelines together
      */
     public RedoWorker keepingFiles(long bytes) {
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, mayDelete, mayPatch, bytes);
+        return new RedoWorker(replayer, objects, identity, clock, uploader, mayPatch, bytes);
     }
 
     @Override
@@ -333,7 +283,7 @@ public final class RedoWorker implements SnapshotMaker {
                 end,
                 clock,
                 random.nextLong(),
-                patches ? ManifestFormat.WITH_PATCHES : format.get(),
+                patches ? ManifestFormat.WITH_PATCHES : ManifestFormat.VERSION_2_IF_LARGE,
                 true,
                 threads(job));
     }
@@ -384,9 +334,6 @@ public final class RedoWorker implements SnapshotMaker {
 
     @Override
     public boolean collect(TimelineId timeline) throws IOException {
-        if (!mayDelete.getAsBoolean()) {
-            return true;
-        }
         SnapshotRetention.Collected collected =
                 storedBytes.thin(timeline, objects, store -> retention.thin(store, clock.millis()));
         if (!collected.deleted().isEmpty()) {

@@ -27,7 +27,6 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 
 /**
  * Copies a timeline's WAL from the Safekeepers to object storage. Blocks. Thread-safe: calls for one timeline run one
@@ -43,7 +42,6 @@ public final class WalUploader {
 
     private final ObjectStore objects;
     private final TlsIdentity identity;
-    private final BooleanSupplier allNodesReadIt;
     private final LineageChunking chunking;
     private final Semaphore segmentUploads = new Semaphore(SEGMENTS_AT_ONCE, true);
     private final Counter inputBytes;
@@ -54,17 +52,10 @@ public final class WalUploader {
     /** The least recently used one first. Guarded by this. */
     private final SequencedMap<TimelineId, Timeline> timelines = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** @param allNodesReadIt whether every member of the cluster reads compressed segments; asked for each upload */
-    public WalUploader(
-            ObjectStore objects,
-            TlsIdentity identity,
-            BooleanSupplier allNodesReadIt,
-            MeterRegistry meters,
-            LineageChunking chunking) {
+    public WalUploader(ObjectStore objects, TlsIdentity identity, MeterRegistry meters, LineageChunking chunking) {
         this.chunking = chunking;
         this.objects = objects;
         this.identity = identity;
-        this.allNodesReadIt = allNodesReadIt;
         this.inputBytes = Counter.builder("spg99.wal.archive.input.bytes")
                 .description("WAL that this node has archived, before compression")
                 .register(meters);
@@ -138,11 +129,6 @@ public final class WalUploader {
         sample.stop(calls);
     }
 
-    /** Returns whether every member of the cluster is of a version that keeps histories. */
-    boolean allNodesReadIt() {
-        return allNodesReadIt.getAsBoolean();
-    }
-
     /** Returns by how many bytes this uploader has made the timeline's archive grow since the last such call. */
     synchronized long takeGrowth(TimelineId id) {
         Timeline timeline = timelines.get(id);
@@ -173,7 +159,7 @@ public final class WalUploader {
         private volatile Optional<Call> last = Optional.empty();
 
         Timeline(TimelineBase base) {
-            writer = new ArchiveWriter(archiveOf(base), base, allNodesReadIt, segmentUploads, this, chunking);
+            writer = new ArchiveWriter(archiveOf(base), base, () -> true, segmentUploads, this, chunking);
         }
 
         @Override

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -97,12 +96,10 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
      *
      * @param caughtUp run once, when it has its seat and follows the writers that the others follow; must not block
      * @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block
-     * @param admitsCompute whether readers of WAL may use the certificate of PostgreSQL's servers; must not block
      * @throws IOException what is wrong with the directory, its other user, or the address
      */
     public static Behavior<SafekeeperCommand> create(
-            SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed, BooleanSupplier admitsCompute)
-            throws IOException {
+            SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed) throws IOException {
         SafekeeperStore store = SafekeeperStore.open(settings.directory());
         try {
             Map<TimelineId, ServedTimeline> served = new ConcurrentHashMap<>();
@@ -125,8 +122,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                         public boolean open(TimelineId timeline) {
                             return sleepers.open(timeline);
                         }
-                    },
-                    admitsCompute);
+                    });
             Parts parts = new Parts(settings, store, seat, server, served, sleepers, diskFailed);
             return Behaviors.setup(context -> new Safekeeper(context, parts, known, caughtUp));
         } catch (IOException | RuntimeException e) {

@@ -129,7 +129,7 @@ class CutLineageTest {
     void givenAnArchiveWithoutChunksThatHasLostItsHistoryFile_whenCutsBegin_thenItGetsTheOldTermsFirst()
             throws Exception {
         ModelDatabase.Moment first = database.archivedMoments().getFirst();
-        WalUploader withoutChunks = walUploader(timelines.objects, timelines.pageserver, () -> true);
+        WalUploader withoutChunks = walUploader(timelines.objects, timelines.pageserver);
         timelines.safekeepers.allowCuts(false);
         writeTwoGenerations(withoutChunks);
         writeTwoGenerations(withoutChunks);

@@ -275,7 +275,7 @@ class KeptFilesTest {
         Files.delete(layer);
 
         StoredTimeline stored = new StoredTimeline(timelines.images.key(), writer.base, made.end(), made.end());
-        WalUploader uploader = walUploader(bucket, timelines.pageserver, () -> true);
+        WalUploader uploader = walUploader(bucket, timelines.pageserver);
         assertEquals(
                 List.of(),
                 timelines

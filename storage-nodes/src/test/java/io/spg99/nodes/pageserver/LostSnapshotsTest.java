@@ -57,7 +57,7 @@ class LostSnapshotsTest {
     static void begin() throws Exception {
         timelines = TestTimelines.inTestData();
         bucket = timelines.root.resolve("objects");
-        uploader = walUploader(timelines.objects, timelines.pageserver, () -> true);
+        uploader = walUploader(timelines.objects, timelines.pageserver);
         worker = timelines.redoWorker(timelines.objects).withPatches(() -> true);
     }
 

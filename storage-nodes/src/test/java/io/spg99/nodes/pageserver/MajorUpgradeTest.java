@@ -176,7 +176,7 @@ class MajorUpgradeTest {
 
     private static QuorumReply.Prepared archive(Timeline timeline) throws IOException {
         QuorumReply.Prepared ended = timeline.prepare();
-        walUploader(timelines.objects, timelines.pageserver, () -> true)
+        walUploader(timelines.objects, timelines.pageserver)
                 .archive(timeline.base, ended.history(), ended.end(), ended.sources());
         return ended;
     }

@@ -23,7 +23,6 @@ import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Values for tests, with the usual defaults for what a test does not care about. */
@@ -68,9 +67,8 @@ public final class PageserverFixtures {
         return new RedoJob(base, image, history, end, sources, false, false);
     }
 
-    public static WalUploader walUploader(ObjectStore objects, TlsIdentity identity, BooleanSupplier allNodesReadIt) {
-        return new WalUploader(
-                objects, identity, allNodesReadIt, new CompositeMeterRegistry(), LineageChunking.DEFAULT);
+    public static WalUploader walUploader(ObjectStore objects, TlsIdentity identity) {
+        return new WalUploader(objects, identity, new CompositeMeterRegistry(), LineageChunking.DEFAULT);
     }
 
     public static PageserverCommand.Advance advance(

@@ -51,7 +51,7 @@ class PatchedRedoTest {
     @BeforeAll
     static void begin() throws Exception {
         timelines = new TestTimelines();
-        uploader = walUploader(timelines.objects, timelines.pageserver, () -> true);
+        uploader = walUploader(timelines.objects, timelines.pageserver);
         RedoWorker worker = timelines.redoWorker(timelines.objects).withPatches(() -> true);
         parent = timelines.timeline();
         parent.start();

@@ -612,7 +612,7 @@ class RedoWorkerTest {
     private static void advanceFromTheBucketAlone(RedoWorker worker, RedoJob job) throws IOException {
         MeterRegistry meters = new SimpleMeterRegistry();
         WalUploader uploader =
-                new WalUploader(timelines.objects, timelines.pageserver, () -> true, meters, LineageChunking.DEFAULT);
+                new WalUploader(timelines.objects, timelines.pageserver, meters, LineageChunking.DEFAULT);
         assertThrows(IOException.class, () -> uploader.archive(job.base(), job.history(), job.end(), List.of()));
         uploader.archive(job.base(), job.history(), job.end(), job.sources());
         assertEquals(1, meters.counter("spg99.wal.archive.failures").count());

@@ -92,7 +92,7 @@ class RepairTest {
     static void begin() throws Exception {
         timelines = new TestTimelines();
         bucket = timelines.root.resolve("objects");
-        uploader = walUploader(timelines.objects, timelines.pageserver, () -> true);
+        uploader = walUploader(timelines.objects, timelines.pageserver);
         RedoWorker worker = timelines.redoWorker(timelines.objects);
         parent = timelines.timeline();
         parent.start();
@@ -432,8 +432,7 @@ class RepairTest {
             assertBranchHasAllRows();
             // No Safekeeper is asked, as if none had the lost segment any more.
             WalHistory lineage = uploader.served(main.id()).orElseThrow().history();
-            walUploader(timelines.objects, timelines.pageserver, () -> true)
-                    .archive(parent.base, lineage, second.end(), List.of());
+            walUploader(timelines.objects, timelines.pageserver).archive(parent.base, lineage, second.end(), List.of());
         }
     }
 

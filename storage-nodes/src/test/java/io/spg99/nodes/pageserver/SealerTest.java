@@ -161,7 +161,7 @@ class SealerTest {
     }
 
     private static Lsn archive(Timeline timeline, QuorumReply.Prepared ended) throws IOException {
-        walUploader(timelines.objects, timelines.pageserver, () -> true)
+        walUploader(timelines.objects, timelines.pageserver)
                 .archive(timeline.base, ended.history(), ended.end(), ended.sources());
         return ended.end();
     }

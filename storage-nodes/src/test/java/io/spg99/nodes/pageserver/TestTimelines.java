@@ -54,7 +54,6 @@ import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
@@ -246,7 +245,16 @@ final class TestTimelines implements AutoCloseable {
         Files.createDirectories(directory);
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         return RedoWorker.open(
-                postgres, user, baseFiles(), store, pageserver, library, directory, settings, Clock.systemUTC());
+                postgres,
+                user,
+                baseFiles(),
+                store,
+                pageserver,
+                library,
+                directory,
+                settings,
+                Clock.systemUTC(),
+                PageserverFixtures.walUploader(store, pageserver));
     }
 
     Sealer sealer(PostgresBinaries postgres, ObjectStore store) throws IOException {
@@ -280,8 +288,7 @@ final class TestTimelines implements AutoCloseable {
                 pageserver,
                 ReadThroughLibrary.install(root.resolve("native")),
                 root.resolve("repair"),
-                PageserverSettings.defaults(),
-                () -> ManifestFormat.VERSION_2_IF_LARGE);
+                PageserverSettings.defaults());
         return new Inspector(
                 objects, cache, uploader, servers, root.resolve("scratch"), new Inspector.Pace(rate, Duration.ZERO));
     }
@@ -359,7 +366,7 @@ final class TestTimelines implements AutoCloseable {
     }
 
     WalUploader uploader() {
-        return new WalUploader(objects, pageserver, () -> true, new SimpleMeterRegistry(), chunking);
+        return new WalUploader(objects, pageserver, new SimpleMeterRegistry(), chunking);
     }
 
     private record FetchedWal(WalArchive archive, TlsIdentity identity) implements WalProvider {
@@ -430,7 +437,7 @@ final class TestTimelines implements AutoCloseable {
                     snapshotFiles(images, store, user, cache),
                     root.resolve("run"),
                     compute,
-                    new FetchedWal(new WalArchive(store, base.timeline(), base.segmentSize()), compute),
+                    new FetchedWal(new WalArchive(store, base.timeline(), base.segmentSize()), pageserver),
                     blocking,
                     Clock.systemUTC(),
                     ComputeSettings.at("127.0.0.1", "127.0.0.1", Profile.L1),

@@ -46,12 +46,14 @@ final class TestPostgres {
     private final TimelineBase base;
     private final TestCa pki;
     private final TlsIdentity compute;
+    private final TlsIdentity member;
     private final List<Generation> generations = new ArrayList<>();
 
     TestPostgres() throws Exception {
         root = servers.directory("generations");
         pki = new TestCa(root.resolve("certificates"));
         compute = pki.issue(TlsIdentity.COMPUTE);
+        member = pki.issue(TlsIdentity.MEMBER);
         image = servers.initdb(SUPERUSER, "--no-locale", "--encoding=UTF8", "--wal-segsize=" + (SEGMENT_SIZE >> 20));
         base = finishImage();
     }
@@ -98,7 +100,7 @@ final class TestPostgres {
         copy(image, servers.user().createPrivateDirectory(data));
         Path wal = data.resolve("pg_wal");
         try (WalSegmentFiles files = new WalSegmentFiles(wal, history, SEGMENT_SIZE)) {
-            new WalFetch(base.timeline(), compute, "generation-" + generation)
+            new WalFetch(base.timeline(), member, "generation-" + generation)
                     .fetch(sources, history, base.start(), end, files);
         }
         int parent = history.last().generation();

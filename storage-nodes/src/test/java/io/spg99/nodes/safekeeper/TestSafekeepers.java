@@ -145,8 +145,7 @@ public final class TestSafekeepers implements AutoCloseable {
                                 SafekeeperGroup.FIRST,
                                 cuts),
                         () -> {},
-                        () -> failedDisks.add(id),
-                        () -> true)));
+                        () -> failedDisks.add(id))));
     }
 
     /** The tests' writers have PostgreSQL's own wal_sender_timeout, and a new stream must not hide one that has stalled. */

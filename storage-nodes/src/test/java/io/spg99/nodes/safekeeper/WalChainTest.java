@@ -19,6 +19,7 @@ import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.replication.ReplicationTarget;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
@@ -724,10 +725,9 @@ class WalChainTest {
                                 16L << 30,
                                 false,
                                 SafekeeperGroup.FIRST,
-                                LineageCuts.NEVER),
+                                new LineageCuts(LineageChunking.DEFAULT, urgent -> true)),
                         () -> {},
-                        () -> {},
-                        () -> true));
+                        () -> {}));
 
         assertTrue(String.valueOf(refused.getMessage()).contains("another Safekeeper"), refused.getMessage());
     }

@@ -48,7 +48,7 @@ public final class Collector {
     /**
      * @param grace how long a replaced snapshot, and an object that nothing names, is kept for a reader that has just
      *     found it
-     * @param mayDelete false while a node that knows nothing of histories may be in the cluster
+     * @param mayDelete false while the clock may be wrong
      */
     public Collector(ObjectStore objects, Duration grace, Clock clock, BooleanSupplier mayDelete) {
         this(objects, grace, clock, mayDelete, SnapshotRetention.PARALLEL);

@@ -91,15 +91,6 @@ final class Compaction {
         budgetOfFiles = budget;
     }
 
-    /** Version 1 of the manifest cannot name another timeline's layers, so all are copied, whatever the budget. */
-    void copyForeignLayers() {
-        for (int i = 0; i < quota.length; i++) {
-            if (layers.get(i).owner().isPresent()) {
-                quota[i] = used[i];
-            }
-        }
-    }
-
     /** Takes the emptiest layers first, and returns what is left of the budget. */
     private long emptySparse(long budget) {
         List<Integer> sparse = IntStream.range(0, used.length)

@@ -3,10 +3,7 @@ package io.spg99.storage.snapshot;
 /** Which version of the manifest the next snapshot may have. Patches that exist stay in any case, and need version 3. */
 public enum ManifestFormat {
 
-    /** Version 1. A snapshot that follows one of version 2 converts it. */
-    VERSION_1,
-
-    /** The version of the previous snapshot, for times when it is not known which programs will read it. */
+    /** The version of the previous snapshot. */
     UNCHANGED,
 
     /** Version 2 if the manifest has so many runs that it pays, and otherwise version 1. */

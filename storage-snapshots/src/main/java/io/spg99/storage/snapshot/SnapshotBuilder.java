@@ -163,9 +163,6 @@ public final class SnapshotBuilder {
         if (target.compacts()) {
             compaction.plan(changed);
         }
-        if (target.compacts() && target.format() == ManifestFormat.VERSION_1) {
-            compaction.copyForeignLayers();
-        }
         Set<String> moved = target.compacts() ? tablesToMove(files) : Set.of();
         List<FileChange> data = new ArrayList<>();
         List<FileChange> patchFiles = new ArrayList<>();
@@ -207,7 +204,6 @@ public final class SnapshotBuilder {
             return true;
         }
         return switch (target.format()) {
-            case VERSION_1 -> false;
             case UNCHANGED -> before.manifest().hasTables();
             case VERSION_2_IF_LARGE, WITH_PATCHES ->
                 before.manifest().hasTables() || runsOfFragmentedFiles() > limits.version2Runs();

@@ -196,10 +196,8 @@ class RunTablesTest {
             long writtenBlocks =
                     written.values().stream().mapToLong(BitSet::cardinality).sum();
             Manifest before = newest;
-            ManifestFormat format = round % 50 == 25 ? ManifestFormat.VERSION_1 : ManifestFormat.VERSION_2_IF_LARGE;
-            Manifest made = snapshot(store, format);
+            Manifest made = snapshot();
 
-            assertTrue(format != ManifestFormat.VERSION_1 || made.version() == 1);
             withTables += made.hasTables() ? 1 : 0;
             assertBounded(before, made, writtenBlocks);
             if (round % 10 == 0) {
@@ -298,7 +296,6 @@ class RunTablesTest {
         assertEquals(1, snapshot(store, ManifestFormat.UNCHANGED).version());
         assertEquals(2, snapshot().version());
         assertEquals(2, snapshot(store, ManifestFormat.UNCHANGED).version());
-        assertEquals(1, snapshot(store, ManifestFormat.VERSION_1).version());
         assertHolds(newest, model);
     }
 
@@ -478,8 +475,6 @@ class RunTablesTest {
                         .map(Layer::name)
                         .toList());
 
-        Manifest converted = build(child, ManifestFormat.VERSION_1);
-        assertHolds(converted, model);
-        assertEquals(1, converted.version());
+        assertHolds(compacted, model);
     }
 }

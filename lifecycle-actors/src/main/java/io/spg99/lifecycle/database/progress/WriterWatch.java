@@ -83,23 +83,13 @@ public final class WriterWatch {
     }
 
     private boolean isNeeded() {
-        return watched != 0
-                && (stall.isPresent() || schedule.hasUsers() || demand.isSubscribed() || demand.hasJobs())
-                && knowsProbes();
-    }
-
-    private boolean knowsProbes() {
-        return actor.services().relocation().knowsProbes(actor.id(), watched);
+        return watched != 0 && (stall.isPresent() || schedule.hasUsers() || demand.isSubscribed() || demand.hasJobs());
     }
 
     public void onLease(Existing database, LeaseCommand command) {
         schedule.onLease(command);
-        if (command instanceof LeaseCommand.Unanswered && watched != 0) {
-            if (!knowsProbes()) {
-                computes.tellWriter(GenerationCommand.Look.INSTANCE);
-            } else if (stall.isEmpty()) {
-                beginProbe();
-            }
+        if (command instanceof LeaseCommand.Unanswered && watched != 0 && stall.isEmpty()) {
+            beginProbe();
         }
         proceed(database);
     }

@@ -126,8 +126,7 @@ public final class ClientDemand {
             return;
         }
         waiters = Waiters.CUSTOMER;
-        if (database.lifecycle() == Lifecycle.BOOTING
-                && actor.services().relocation().knowsProbes(actor.id(), database.generation())) {
+        if (database.lifecycle() == Lifecycle.BOOTING) {
             computes.tellWriter(GenerationCommand.CustomerWaits.INSTANCE);
         }
     }

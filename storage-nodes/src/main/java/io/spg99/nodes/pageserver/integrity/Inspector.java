@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -49,7 +48,6 @@ public final class Inspector {
     private final RepairServers postgres;
     private final Path directory;
     private final Pace pace;
-    private volatile BooleanSupplier allNodesAreCurrent = () -> true;
 
     /** Repairs share the directory, so they take turns. */
     private final Lock repairing = new ReentrantLock();
@@ -72,12 +70,6 @@ public final class Inspector {
         this.pace = pace;
     }
 
-    /** Lets a repair replace a snapshot only while all nodes have format 10. */
-    public Inspector replacingSnapshotsIf(BooleanSupplier allNodesHaveFormatTen) {
-        allNodesAreCurrent = allNodesHaveFormatTen;
-        return this;
-    }
-
     /** @param timelines the current one first */
     public IntegrityReport inspect(Inspection.Mode mode, TimelineOwner owner, List<StoredTimeline> timelines)
             throws IOException {
@@ -93,8 +85,7 @@ public final class Inspector {
         try {
             FileTree.delete(directory);
             Files.createDirectories(directory, DurableFiles.PRIVATE_DIRECTORY);
-            Repair.Result result =
-                    new Repair(verifier.includingBranches(), tools(), timelines).run(allNodesAreCurrent.getAsBoolean());
+            Repair.Result result = new Repair(verifier.includingBranches(), tools(), timelines).run();
             updateMarks(timelines, result.left(), key -> true);
             List<Damage> repaired = result.repaired();
             List<Damage> left =

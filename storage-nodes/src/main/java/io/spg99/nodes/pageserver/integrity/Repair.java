@@ -39,21 +39,14 @@ final class Repair {
         this.timelines = timelines;
     }
 
-    /** @param mayRenew false while a collector may run that would delete the objects of a replaced manifest */
-    Result run(boolean mayRenew) throws IOException {
+    Result run() throws IOException {
         verify();
         boolean progress = true;
         for (int round = 0; round < MOST_ROUNDS && progress && !findings.isEmpty(); round++) {
             progress = applyRemedies();
         }
-        if (lacksBlocks() && mayRenew) {
+        if (lacksBlocks()) {
             renewSnapshots();
-        } else {
-            findings.stream()
-                    .map(Finding::damage)
-                    .filter(Damage::concernsBlocks)
-                    .forEach(damage ->
-                            renewals.put(damage.object(), "a repair can do more once all nodes are upgraded"));
         }
         for (Finding.Remedy improvement : verifier.improvements()) {
             attempt(improvement);

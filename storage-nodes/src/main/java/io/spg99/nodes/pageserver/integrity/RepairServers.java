@@ -1,29 +1,29 @@
 package io.spg99.nodes.pageserver.integrity;
 
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.nodes.pageserver.BaseFiles;
 import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.RelationNames;
 import io.spg99.nodes.pageserver.SnapshotMaker;
+import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /**
  * Starts the PostgreSQL servers of repairs.
  *
  * @param directory as for {@link RedoWorker#open}, and not the same one
- * @param format which versions of the manifest the cluster can read
  */
 public record RepairServers(
         PostgresBinaries binaries,
@@ -32,8 +32,7 @@ public record RepairServers(
         TlsIdentity identity,
         ReadThroughLibrary library,
         Path directory,
-        PageserverSettings settings,
-        Supplier<ManifestFormat> format) {
+        PageserverSettings settings) {
 
     /** Returns a redo worker that reads and writes these objects. */
     SnapshotMaker redoOver(ObjectStore objects, boolean patches) throws IOException {
@@ -47,7 +46,7 @@ public record RepairServers(
                         directory,
                         settings,
                         ClusterClock.CLOCK,
-                        format)
+                        new WalUploader(objects, identity, new CompositeMeterRegistry(), LineageChunking.DEFAULT))
                 .withPatches(() -> patches);
     }
 

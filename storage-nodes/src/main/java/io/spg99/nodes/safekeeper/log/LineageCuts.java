@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import com.typesafe.config.Config;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
@@ -7,9 +8,7 @@ import io.spg99.storage.wal.WalHistory;
 /** Says where a Safekeeper cuts its lineages. */
 public record LineageCuts(LineageChunking chunking, Consent consent) {
 
-    public static final LineageCuts NEVER = new LineageCuts(LineageChunking.DEFAULT, urgent -> false);
-
-    /** A node of format 11 cannot work with a cut lineage, so the cluster must agree to the first cut. */
+    /** Only tests and simulations withhold it, as a Safekeeper of an earlier release does. */
     @FunctionalInterface
     public interface Consent {
 
@@ -21,9 +20,13 @@ public record LineageCuts(LineageChunking chunking, Consent consent) {
         boolean isGiven(boolean urgent);
     }
 
+    public static LineageCuts of(Config config) {
+        return new LineageCuts(LineageChunking.of(config), urgent -> true);
+    }
+
     /**
      * Returns the cuts that cannot wait until the horizon moves. The archive of an older release has no chunks, and gets
-     * them only from a generation that still has all terms. It asks for the consent all the same, which takes a while.
+     * them only from a generation that still has all terms.
      */
     public LineageCuts onlyUrgent() {
         return new LineageCuts(chunking, urgent -> consent.isGiven(urgent) && urgent);

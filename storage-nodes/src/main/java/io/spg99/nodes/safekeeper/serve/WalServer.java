@@ -26,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,17 +59,10 @@ public final class WalServer implements Closeable {
      * @param socket Unix socket to listen on as well, in a directory that nobody but this user may enter; not used if
      *     its path is too long for one
      * @param timelines finds what is served; called on the server's threads
-     * @param admitsCompute whether a client may use the certificate {@link TlsIdentity#COMPUTE}, whose key every
-     *     PostgreSQL server can read; must not block
      * @throws IOException if the address cannot be bound or the certificates cannot be read
      */
     public static WalServer bind(
-            String host,
-            int port,
-            Optional<Path> socket,
-            TlsIdentity identity,
-            WalTimelines timelines,
-            BooleanSupplier admitsCompute)
+            String host, int port, Optional<Path> socket, TlsIdentity identity, WalTimelines timelines)
             throws IOException {
         byte[] secret = SocketSecret.generate();
         ServerTls tls = new ServerTls(identity);
@@ -90,9 +82,7 @@ public final class WalServer implements Closeable {
                                 .addLast(new TlsNegotiation(
                                         tls,
                                         pipeline -> pipeline.addLast(
-                                                new FrontendDecoder(),
-                                                deadline.end(),
-                                                new WalSession(timelines, admitsCompute))));
+                                                new FrontendDecoder(), deadline.end(), new WalSession(timelines))));
                     }
                 });
         ServerBootstrap local = new ServerBootstrap()
@@ -103,7 +93,7 @@ public final class WalServer implements Closeable {
                     @Override
                     protected void initChannel(Channel channel) {
                         StartupDeadline deadline = admit(channel, connections);
-                        WalSession session = new WalSession(timelines, admitsCompute);
+                        WalSession session = new WalSession(timelines);
                         channel.pipeline()
                                 .addLast(new FrontendDecoder(), new SecretCheck(secret), deadline.end(), session);
                     }

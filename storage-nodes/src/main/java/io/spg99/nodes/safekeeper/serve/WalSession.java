@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.naming.InvalidNameException;
@@ -88,7 +87,6 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     private static final Logger LOG = LoggerFactory.getLogger(WalSession.class);
 
     private final WalTimelines timelines;
-    private final BooleanSupplier admitsCompute;
     private final Runnable wake = this::wakeUp;
 
     private @Nullable ChannelHandlerContext channel;
@@ -108,8 +106,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
 
     private @Nullable ScheduledFuture<?> keepalives;
 
-    WalSession(WalTimelines timelines, BooleanSupplier admitsCompute) {
-        this.admitsCompute = admitsCompute;
+    WalSession(WalTimelines timelines) {
         this.timelines = timelines;
     }
 
@@ -139,9 +136,9 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             fatal(context, "28000", "only physical replication connections are served here");
             return;
         }
+        // Every PostgreSQL server can read the key of that certificate.
         if (context.pipeline().get(SslHandler.class) != null
-                && commonName(context).equals(TlsIdentity.COMPUTE)
-                && !admitsCompute.getAsBoolean()) {
+                && commonName(context).equals(TlsIdentity.COMPUTE)) {
             fatal(context, "28000", "the certificate of a PostgreSQL server does not allow reading WAL");
             return;
         }

@@ -116,7 +116,7 @@ class ControlStateTest {
                 .encode());
         TimelineLog log = Objects.requireNonNull(TimelineLog.open(disk));
 
-        log.cutLineage(LineageCuts.NEVER);
+        log.cutLineage(new LineageCuts(LineageChunking.DEFAULT, urgent -> false));
         assertEquals(lineage, log.lineage());
         log.cutLineage(new LineageCuts(LineageChunking.DEFAULT, urgent -> urgent));
 

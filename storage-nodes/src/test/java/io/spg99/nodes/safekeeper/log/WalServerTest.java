@@ -51,7 +51,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,7 +74,6 @@ class WalServerTest {
     private FakeWal wal;
     private ServedTimeline served;
     private WalServer server;
-    private final AtomicBoolean admitsCompute = new AtomicBoolean(true);
 
     @BeforeEach
     void serve() throws Exception {
@@ -95,8 +93,7 @@ class WalServerTest {
                 0,
                 Optional.of(directory.resolve("wal.sock")),
                 pki.issue(TlsIdentity.SAFEKEEPER),
-                id -> id.equals(timeline) ? Optional.of(served) : Optional.empty(),
-                admitsCompute::get);
+                id -> id.equals(timeline) ? Optional.of(served) : Optional.empty());
     }
 
     @AfterEach
@@ -116,7 +113,7 @@ class WalServerTest {
     private byte[] fetchLocally(String name, Lsn from, Lsn to) throws Exception {
         String socket = server.socket().orElseThrow().toString();
         return fetch(
-                new WalFetch(wal.base().timeline(), pki.issue(TlsIdentity.COMPUTE), name),
+                new WalFetch(wal.base().timeline(), pki.issue(TlsIdentity.MEMBER), name),
                 new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", 1, socket),
                 from,
                 to);
@@ -140,8 +137,7 @@ class WalServerTest {
 
     @Test
     @Ci
-    void givenNoOlderNode_whenTheCertificateOfPostgresIsShown_thenItGetsNoWal() throws Exception {
-        admitsCompute.set(false);
+    void givenTheCertificateOfPostgres_thenItGetsNoWal() throws Exception {
         WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port(), null);
 
         assertRefused(source, TlsIdentity.COMPUTE, "does not allow reading WAL");
@@ -220,8 +216,8 @@ class WalServerTest {
 
     @Test
     void givenAClientThatWasHere_whenItsCertificateIsRevoked_thenOnlyItIsRefused() throws Exception {
-        TlsIdentity removed = TestCa.copy(pki.issue(TlsIdentity.COMPUTE), directory.resolve("removed"));
-        TlsIdentity kept = pki.issue(TlsIdentity.COMPUTE);
+        TlsIdentity removed = TestCa.copy(pki.issue(TlsIdentity.MEMBER), directory.resolve("removed"));
+        TlsIdentity kept = pki.issue(TlsIdentity.MEMBER);
         assertTrue(isServed(removed));
 
         TestCa.revoke(removed, kept);
@@ -233,8 +229,8 @@ class WalServerTest {
     @Test
     void givenAnotherCa_whenTheFilesAreReplacedOneByOne_thenEachStateServes() throws Exception {
         TestCa next = new TestCa(directory.resolve("next"), "next CA");
-        TlsIdentity trustsOld = TestCa.copy(pki.issue(TlsIdentity.COMPUTE), directory.resolve("old"));
-        TlsIdentity trustsNew = next.issue(TlsIdentity.COMPUTE);
+        TlsIdentity trustsOld = TestCa.copy(pki.issue(TlsIdentity.MEMBER), directory.resolve("old"));
+        TlsIdentity trustsNew = next.issue(TlsIdentity.MEMBER);
         TlsIdentity renewed = next.issue(TlsIdentity.SAFEKEEPER);
         Files.writeString(directory.resolve("ca.crt"), Files.readString(renewed.ca()), StandardOpenOption.APPEND);
 
@@ -257,12 +253,8 @@ class WalServerTest {
     void givenATimelineThatNobodyHasUsedYet_whenSomebodyReads_thenItIsOpenedForThem() throws Exception {
         TimelineId timeline = wal.base().timeline();
         Map<TimelineId, ServedTimeline> open = new ConcurrentHashMap<>();
-        try (WalServer sleepy = WalServer.bind(
-                "127.0.0.1",
-                0,
-                Optional.empty(),
-                pki.issue(TlsIdentity.SAFEKEEPER),
-                new WalTimelines() {
+        try (WalServer sleepy =
+                WalServer.bind("127.0.0.1", 0, Optional.empty(), pki.issue(TlsIdentity.SAFEKEEPER), new WalTimelines() {
                     @Override
                     public Optional<ServedTimeline> find(TimelineId id) {
                         return Optional.ofNullable(open.get(id));
@@ -274,8 +266,7 @@ class WalServerTest {
                                 .execute(() -> open.put(timeline, served));
                         return id.equals(timeline);
                     }
-                },
-                () -> true)) {
+                })) {
             byte[] bytes = fetch(
                     new WalFetch(timeline, pki.issue(TlsIdentity.SAFEKEEPER), "test"),
                     new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", sleepy.port(), null),
@@ -288,15 +279,15 @@ class WalServerTest {
 
     @Test
     void givenAQuorumPosition_whenOthersRead_thenTheyWaitThereUntilItMoves() throws Exception {
-        TlsIdentity compute = pki.issue(TlsIdentity.COMPUTE);
+        TlsIdentity member = pki.issue(TlsIdentity.MEMBER);
         Lsn middle = wal.recordEnds().get(1000);
         served.quorum(middle);
         assertArrayEquals(
-                expected(wal.start(), middle), fetch(compute, wal.base().timeline(), wal.start(), middle));
+                expected(wal.start(), middle), fetch(member, wal.base().timeline(), wal.start(), middle));
 
         CompletableFuture<byte[]> rest = CompletableFuture.supplyAsync(() -> {
             try {
-                return fetch(compute, wal.base().timeline(), middle, wal.end());
+                return fetch(member, wal.base().timeline(), middle, wal.end());
             } catch (IOException e) {
                 throw new IllegalStateException(e);
             }
@@ -359,7 +350,7 @@ class WalServerTest {
     void givenAnotherTimeline_whenAskedFor_thenTheAnswerSaysSo() {
         ReplicationException refused = assertThrows(
                 ReplicationException.class,
-                () -> fetch(pki.issue(TlsIdentity.COMPUTE), new TimelineId("f".repeat(32)), wal.start(), wal.end()));
+                () -> fetch(pki.issue(TlsIdentity.MEMBER), new TimelineId("f".repeat(32)), wal.start(), wal.end()));
 
         assertTrue(String.valueOf(refused.getMessage()).contains("not served here"), refused.getMessage());
     }
@@ -367,7 +358,7 @@ class WalServerTest {
     @Test
     void givenAForeignCertificate_whenConnecting_thenRefused() throws Exception {
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
-        TlsIdentity stranger = new TestCa(elsewhere).issue(TlsIdentity.COMPUTE);
+        TlsIdentity stranger = new TestCa(elsewhere).issue(TlsIdentity.MEMBER);
         TlsIdentity disguised =
                 new TlsIdentity(stranger.certificate(), stranger.key(), stranger.keyDer(), directory.resolve("ca.crt"));
 
@@ -393,7 +384,7 @@ class WalServerTest {
         served.quorum(wal.end());
         assertEquals(
                 wal.bytes().length,
-                fetch(pki.issue(TlsIdentity.COMPUTE), wal.base().timeline(), wal.start(), wal.end()).length);
+                fetch(pki.issue(TlsIdentity.MEMBER), wal.base().timeline(), wal.start(), wal.end()).length);
     }
 
     private void assertEnds(byte[] bytes) throws IOException {

@@ -62,8 +62,8 @@ final class HistorySimulation {
     /** The timelines that exist and are not deleted. */
     private final List<SimTimeline> live = new ArrayList<>();
 
-    /** Until this time a node of an older version is in the cluster. */
-    private final long upgradedAt;
+    /** Until this time the Pageservers doubt the clock, and so must delete nothing. */
+    private final long trustedAt;
 
     private int timelines;
     private long commits;
@@ -79,10 +79,10 @@ final class HistorySimulation {
         rules = new HistoryRules(bucket);
         redo = new SimRedo(bucket, scheduler, tasks, clock, rules);
         readers = new SimReaders(bucket, scheduler, tasks, clock, rules, coverage);
-        upgradedAt = scheduler.chance(0.1) ? scheduler.between(0, 60 * MINUTE) : 0;
+        trustedAt = scheduler.chance(0.1) ? scheduler.between(0, 60 * MINUTE) : 0;
         pageservers = List.of(
-                new Collector(bucket, GRACE, clock, this::isUpgraded, 1),
-                new Collector(bucket, GRACE, clock, this::isUpgraded, 1));
+                new Collector(bucket, GRACE, clock, this::trustsClock, 1),
+                new Collector(bucket, GRACE, clock, this::trustsClock, 1));
     }
 
     /**
@@ -120,8 +120,8 @@ final class HistorySimulation {
         // A Pageserver repeats a snapshot until it succeeds. Without any manifest, no layer is ever deleted.
         databases().forEach(timeline -> directlyAfter(0, () -> snapshot(timeline)));
         long quietEnd = scheduler.now() + QUIET.toMillis() * Scheduler.MILLI;
-        databases().forEach(timeline -> scheduler.at(null, upgradedAt, () -> collectWhenDue(timeline, quietEnd)));
-        directlyAfter(upgradedAt, () -> any(pageservers).sweep());
+        databases().forEach(timeline -> scheduler.at(null, trustedAt, () -> collectWhenDue(timeline, quietEnd)));
+        directlyAfter(trustedAt, () -> any(pageservers).sweep());
         directlyAfter(quietEnd - scheduler.now(), this::checkAtRest);
         runAll();
     }
@@ -136,8 +136,8 @@ final class HistorySimulation {
         }
     }
 
-    private boolean isUpgraded() {
-        return scheduler.now() >= upgradedAt;
+    private boolean trustsClock() {
+        return scheduler.now() >= trustedAt;
     }
 
     private void act() {
@@ -198,7 +198,7 @@ final class HistorySimulation {
     }
 
     private void thin(SimTimeline timeline) {
-        if (isUpgraded()) {
+        if (trustsClock()) {
             tasks.start("thin", () -> timer.thin(new SnapshotStore(bucket, timeline.id()), clock.millis()), done -> {});
         }
     }
@@ -248,7 +248,7 @@ final class HistorySimulation {
     }
 
     private void seal(SimTimeline source) {
-        if (isUpgraded() && timelines < MOST_TIMELINES) {
+        if (trustsClock() && timelines < MOST_TIMELINES) {
             Seal seal = new Seal(source);
             if (source.pointOf.isPresent()) {
                 seal.begin(true);
@@ -458,8 +458,8 @@ final class HistorySimulation {
 
     private void removed(String key, HistoryVisited kind) {
         coverage.count(kind);
-        if (!isUpgraded()) {
-            scheduler.fail(new Violation("upgrade", "deleted while an older node is in the cluster: " + key));
+        if (!trustsClock()) {
+            scheduler.fail(new Violation("clock", "deleted while the clock is in doubt: " + key));
         }
         planCheck();
     }

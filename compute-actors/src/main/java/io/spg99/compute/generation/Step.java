@@ -21,7 +21,7 @@ enum Step {
     /** Applies the managed configuration. */
     CONFIGURE,
     /** Opens the connection for the final commit. */
-    PREPARE_HANDOVER("FAREWELL"),
+    PREPARE_HANDOVER,
     /** Samples CPU and memory, and maintains the read-through cache. */
     SAMPLE,
     /** Makes a checkpoint, at which a snapshot can end. */
@@ -37,9 +37,9 @@ enum Step {
     /** Polls the tenant's statements. */
     STATEMENTS,
     /** Reads the login roles. */
-    READ_LOGINS("UPKEEP"),
+    READ_LOGINS,
     /** Lets the sessions continue that have changed a login. */
-    RELEASE_SESSIONS("LOGINS"),
+    RELEASE_SESSIONS,
     /** Reads and updates the tables of scheduled jobs. */
     POLL_JOBS,
     /** Stores the logical slots. */
@@ -61,21 +61,5 @@ enum Step {
     /** Ends the processes that a crash has left. */
     SWEEP,
     /** Removes the generation's processes and files. */
-    REMOVE;
-
-    private final String logName;
-
-    Step() {
-        this.logName = name();
-    }
-
-    Step(String logName) {
-        this.logName = logName;
-    }
-
-    /** The step's name in log lines and in the reason of a generation's end. */
-    @Override
-    public String toString() {
-        return logName;
-    }
+    REMOVE
 }

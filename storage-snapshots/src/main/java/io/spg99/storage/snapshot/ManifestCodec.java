@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
 
 /**
  * A manifest as bytes. Numbers are LEB128, positions in the WAL and identifiers 8 bytes little endian. The parts in
- * brackets exist from version 2 on. Version 3 only says that there are {@link PatchFiles}, which an older program would
- * not apply. A manifest gets the oldest version that can express it.
+ * brackets exist from version 2 on. Version 3 only says that there are {@link PatchFiles}.
+ * A manifest gets the oldest version that can express it.
  *
  * <pre>
  * magic u32 "SPGM", version u32, length of the body u32, CRC-32C u32 of the compressed body

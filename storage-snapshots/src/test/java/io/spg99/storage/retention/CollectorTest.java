@@ -140,7 +140,7 @@ class CollectorTest {
     }
 
     @Test
-    void givenAnOlderNodeInTheCluster_whenCollectedDeletedAndSwept_thenOnlyAChildlessTimelineGoes() throws Exception {
+    void givenAClockInDoubt_whenCollectedDeletedAndSwept_thenOnlyAChildlessTimelineGoes() throws Exception {
         Manifest first = snapshot(8, layer());
         snapshot(16, layer());
         Manifest child = branch(first, 1);

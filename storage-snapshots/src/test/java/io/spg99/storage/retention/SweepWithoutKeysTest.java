@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A Pageserver of an earlier release gets no work on an encrypted platform, but it sweeps by itself. */
+/** A sweep must not take the pins that it cannot decrypt for missing ones. */
 class SweepWithoutKeysTest {
 
     private static final TimelineId PARENT = new TimelineId("a".repeat(32));

@@ -112,6 +112,7 @@ class DatabaseProblemsTest {
 
     @Test
     void givenAWriterThatIsReplacedForHanging_thenItIsCounted() {
+        world.passesProbes.set(false);
         world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
         for (int check = 0; check < 6; check++) {
             world.report(new GenerationEvent.Probed(2, GenerationEvent.Probed.Stage.DISK, false, false));
@@ -157,6 +158,7 @@ class DatabaseProblemsTest {
 
     @Test
     void givenAProbeThatWaitsForFullSafekeepers_whenTheWriterIsLost_thenNoCauseStays() {
+        world.passesProbes.set(false);
         world.deliver(new Database.FromGateway(new LeaseCommand.Unanswered("gw1")));
         world.awaitIdle();
         Map<SafekeeperId, String> unable = SafekeeperId.ALL.stream().collect(toMap(seat -> seat, seat -> "is full"));

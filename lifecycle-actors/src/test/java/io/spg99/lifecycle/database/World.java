@@ -161,6 +161,9 @@ final class World {
     /** The generations that were told that a customer waits for them. */
     final List<Integer> awaitedByCustomers = new CopyOnWriteArrayList<>();
 
+    /** Whether writers pass their probes by themselves. */
+    final AtomicBoolean passesProbes = new AtomicBoolean(true);
+
     /** The generations whose nodes are to be avoided. */
     final List<Integer> avoided = new CopyOnWriteArrayList<>();
 
@@ -367,6 +370,10 @@ final class World {
                 switch (message) {
                     case GenerationCommand.Recover recover -> recovering.add(spec.generation());
                     case GenerationCommand.Measure measure -> measured.add(spec.generation());
+                    case GenerationCommand.Probe probe
+                    when passesProbes.get() ->
+                        owner.tell(new GenerationEvent.Probed(
+                                spec.generation(), GenerationEvent.Probed.Stage.PASSED, false, false));
                     case GenerationCommand.Probe probe -> probed.add(spec.generation());
                     case GenerationCommand.CustomerWaits waits -> awaitedByCustomers.add(spec.generation());
                     case GenerationCommand.Attend attend -> attended.add(spec.generation());

@@ -43,6 +43,7 @@ class WriterWatchTest {
 
     @BeforeEach
     void aWriter() {
+        world.passesProbes.set(false);
         world.create();
         world.wake(2);
         advanced(END);

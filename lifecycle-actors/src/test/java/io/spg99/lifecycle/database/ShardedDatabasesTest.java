@@ -253,7 +253,8 @@ class ShardedDatabasesTest {
     /** Whatever kinds of lease command the Gateway has, now or later. */
     private static LeaseCommand sample(Class<?> kind, ActorRef<LeaseEvent> replyTo) {
         Constructor<?> constructor = kind.getDeclaredConstructors()[0];
-        Map<Class<?>, Object> plain = Map.of(String.class, "gw1", int.class, 2, boolean.class, true);
+        Map<Class<?>, Object> plain =
+                Map.of(String.class, "gw1", int.class, 2, boolean.class, true, Optional.class, Optional.empty());
         Object[] values = Stream.of(constructor.getParameterTypes())
                 .map(type -> plain.getOrDefault(type, replyTo))
                 .toArray();

@@ -20,10 +20,6 @@ record CommandLine(List<Command> commands) {
             words.removeFirst();
             help = true;
         }
-        if (!words.isEmpty() && ServerHelp.has(words.getFirst())) {
-            new CommandLine(ServerHelp.commands()).printServerHelp(words, caller);
-            return;
-        }
         expandLs(words);
         Optional<Command> found = find(words);
         if (found.isEmpty()) {
@@ -46,19 +42,6 @@ record CommandLine(List<Command> commands) {
         call.checkArguments();
         call.explainDurations();
         command.action().run(call);
-    }
-
-    /** The launcher passes a command of the server program to the client only for its help. */
-    private void printServerHelp(List<String> words, Caller caller) throws IOException {
-        expandLs(words);
-        Command command = find(words).orElseThrow();
-        List<String> rest = words.subList(command.name().split(" ").length, words.size());
-        if (!rest.isEmpty()
-                && !rest.getFirst().startsWith("-")
-                && !members(command.name()).isEmpty()) {
-            throw unknownVerb(command.name(), rest.getFirst());
-        }
-        command.action().run(new Call(command, rest, caller));
     }
 
     /** A group such as {@code nodes} is itself the command that lists. */

@@ -107,8 +107,7 @@ final class Completion {
         if (!before.isEmpty() && before.getFirst().equals("help")) {
             before.removeFirst();
         }
-        boolean isServers = !before.isEmpty() && ServerHelp.has(before.getFirst());
-        List<Command> commands = isServers ? ServerHelp.commands() : Main.commands();
+        List<Command> commands = Main.commands();
         CommandLine line = new CommandLine(commands);
         line.expandLs(before);
         Optional<Command> found = line.find(before);
@@ -137,9 +136,8 @@ final class Completion {
             }
         }
         if (last.startsWith("-")) {
-            Stream<String> options = (isServers ? command.options().stream() : command.allOptions())
-                    .flatMap(option -> option.names().stream());
-            return isServers ? options : Stream.concat(options, Stream.of(Command.JSON));
+            return Stream.concat(
+                    command.allOptions().flatMap(option -> option.names().stream()), Stream.of(Command.JSON));
         }
         // A command such as 'nodes' is also a group.
         Stream<String> verbs = names(commands, before);

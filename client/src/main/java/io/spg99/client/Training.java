@@ -47,7 +47,6 @@ public final class Training {
             List.of("complete-words", "--", "db", "sh"),
             List.of("status"),
             List.of("--help"),
-            List.of("dev", "--help"),
             List.of("no-such-command"));
 
     private Training() {}

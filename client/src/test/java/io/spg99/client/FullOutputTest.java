@@ -111,7 +111,7 @@ class FullOutputTest {
 
     @Test
     void everyHelpFailsIfItsOutputIsFull() throws IOException {
-        for (String page : List.of("--help", "db --help", "db list --help", "dev --help", "help bench cold-start")) {
+        for (String page : List.of("--help", "db --help", "db list --help", "help db show")) {
             assertEquals(1, runIntoFullDevice(words(page)).exitCode(), page);
         }
     }

@@ -44,8 +44,6 @@ class UsualGuessesTest {
             --json db list                 | db list -o json
             db list --tenant acme          | db list acme
             nodes list --help              | nodes --help
-            postgres ls --help             | postgres list --help
-            help dev                       | dev --data x -h
             db set acme/shop --min-size L1 | db set acme/shop --min-profile L1
             """)
     void aGuessWorks(String guess, String line) {
@@ -68,8 +66,6 @@ class UsualGuessesTest {
             db list --format json    | did you mean --output?
             logs a/b --tail 5        | did you mean --limit?
             db set a/b --profile L2  | --size takes a size
-            bench coldstart --help   | did you mean 'spg99 bench cold-start'?
-            dev --dtaa x --help      | did you mean --data?
             logs a/b -f --limit 5    | --limit does not work with --follow
             queries a/b --limit 0    | --limit must be a number from 1 to 500
             """)
@@ -83,11 +79,10 @@ class UsualGuessesTest {
 
         assertTrue(help.contains(".\n\nDaily work:\n  dev "), help);
         assertFalse(help.contains("Other commands"), "name the new command in Help.SECTIONS: " + help);
-        Stream.concat(Main.commands().stream(), ServerHelp.commands().stream())
+        Stream<String> own = Main.commands().stream()
                 .filter(command -> !command.description().isEmpty())
-                .map(command -> ServerHelp.has(command.name().split(" ", -1)[0])
-                        ? command.name().split(" ", -1)[0]
-                        : command.synopsis())
+                .map(Command::synopsis);
+        Stream.concat(own, Help.PLATFORM.stream().map(List::getFirst))
                 .forEach(name -> assertEquals(
                         1,
                         help.lines()
@@ -101,10 +96,6 @@ class UsualGuessesTest {
             db list --state a                       | asleep awake
             key create ci --can scale,c             | scale,create_db scale,create_tenant
             db diff acme/shop --against b           | blog
-            postgres l                              | list
-            dev --gate                              | --gateway-port
-            dev --safekeepers e                     | external
-            help bench cold                         | cold-start
             db show -o json acme/s                  | acme/shop
             -o json db scale --timeout 5s a/b L2    | L2
             -o y                                    | yaml

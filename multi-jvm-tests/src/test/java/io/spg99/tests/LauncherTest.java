@@ -259,20 +259,39 @@ class LauncherTest {
     }
 
     @Test
-    void givenAPackage_whenHelpOrTheVersionIsAskedFor_thenTheServerProgramIsNotStarted() throws Exception {
+    void givenAPackage_whenHelpOrCompletionIsAskedFor_thenTheProgramOfThatCommandAnswers_andTheVersionNeedsNone() throws Exception {
         unpack();
         Path java = jre("usr/lib/jvm/jre-25", 25);
         Files.writeString(java.resolve("release"), "JAVA_RUNTIME_VERSION=\"25.0.1+8\"\n", StandardOpenOption.APPEND);
 
         assertEquals(new Outcome(0, List.of("spg99 1.0", "Java 25.0.1+8")), run("--version"));
         assertFalse(Files.exists(log("java")));
-        for (String command :
-                List.of("dev --help", "help bench", "bench read -h", "node --config x --help", "-h doctor")) {
+        for (String command : List.of(
+                "dev --help",
+                "help bench",
+                "bench read -h",
+                "node --config x --help",
+                "-h doctor",
+                "complete-words -- dev --gate",
+                "complete-words -- help bench cold")) {
+            assertRunBy(25, run(command.split(" ", -1)));
+            assertTrue(calls().getLast().endsWith(" io.spg99.cluster.cli.Main " + command), calls().getLast());
+        }
+        for (String command : List.of("help", "help db", "complete-words -- dev", "complete-words -- db dev x")) {
             assertRunBy(25, run(command.split(" ", -1)));
             assertTrue(calls().getLast().endsWith(" io.spg99.client.Main " + command), calls().getLast());
         }
+        assertFalse(calls().stream().anyMatch(call -> call.contains("--train")), "help starts no platform");
         launcher = program(machine.resolve("full"), "#!/bin/sh\nexec '%s' --version >/dev/full\n".formatted(launcher));
         assertEquals(new Outcome(1, List.of("spg99: cannot write the output")), run());
+    }
+
+    @Test
+    void givenACloneThatIsNotBuilt_whenATabFollowsACommandOfTheServer_thenNoBuildBegins() throws Exception {
+        jdk("usr/lib/jvm/java-25", 25);
+
+        assertEquals(new Outcome(0, List.of()), run("complete-words", "--", "dev", "--gate"));
+        assertFalse(Files.exists(log("mvn")));
     }
 
     /** Each archive is recorded with the options of its file. */

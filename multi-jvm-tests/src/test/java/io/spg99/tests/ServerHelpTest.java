@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.cli.Main;
 import io.spg99.settings.CheckedOutput;
+import java.io.ByteArrayOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -15,17 +16,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The help pages and usage errors of the server program, including the benchmarks and the simulation. */
+/** The help pages, completion and usage errors of the server program, including the benchmarks and the simulation. */
 class ServerHelpTest {
 
     private static Stream<CommandLine> withSubcommands(CommandLine command) {
@@ -104,6 +103,8 @@ class ServerHelpTest {
             join --confg x    | 'spg99 join' has no option --confg; did you mean --config?
             config chekc x    | unknown command 'chekc'; did you mean 'spg99 config check'?
             bench coldstart   | unknown command 'coldstart'; did you mean 'spg99 bench cold-start'?
+            bench coldstart -h | unknown command 'coldstart'; did you mean 'spg99 bench cold-start'?
+            dev --dtaa x -h   | 'spg99 dev' has no option --dtaa; did you mean --data?
             verify wal --seed | 'spg99 verify wal' has no option --seed; did you mean --seeds?
             verify            | 'spg99 verify' needs a command: wal, history
             node --pki x      | give --config FILE alone, or add --roles, --data, --seeds; see 'spg99 node --help'
@@ -142,37 +143,60 @@ class ServerHelpTest {
         }
     }
 
-    /** The client prints these pages, because it starts much faster. */
-    @Test
-    void theClientHasThePresentPages() throws IOException {
-        String pages = withSubcommands(Main.commandLine())
-                .skip(1)
-                .filter(command -> !command.getCommandSpec().usageMessage().hidden())
-                .map(ServerHelpTest::section)
-                .collect(Collectors.joining("", "ServerHelpTest writes this file. Do not edit it.\n", ""));
-        Path fresh = Files.writeString(Path.of("target", "server-help.txt"), pages);
-        String stored = "client/src/main/resources/io/spg99/client/server-help.txt";
-
-        assertTrue(
-                Files.readString(Path.of("..", stored)).equals(pages),
-                "a help page has changed: run 'cp multi-jvm-tests/%s %s'".formatted(fresh, stored));
+    private static String output(String call) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CheckedOutput out = new CheckedOutput(bytes, StandardCharsets.UTF_8);
+        assertEquals(0, Main.run(Main.commandLine(), List.of(call.split(" ", -1)), out), call);
+        return bytes.toString(StandardCharsets.UTF_8);
     }
 
-    private static String section(CommandLine command) {
-        CommandSpec spec = command.getCommandSpec();
-        spec.usageMessage().autoWidth(false).width(80);
-        String options = spec.options().stream()
-                .filter(option -> !option.hidden())
-                .map(option -> "; " + String.join(", ", option.names())
-                        + (option.arity().min() == 0
-                                ? ""
-                                : " " + option.paramLabel().replace(' ', '_')))
-                .sorted()
-                .collect(Collectors.joining());
-        return "\n== %s%s\n%s"
-                .formatted(
-                        spec.qualifiedName().substring("spg99 ".length()),
-                        options,
-                        command.getUsageMessage(CommandLine.Help.Ansi.OFF));
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgres ls --help     | postgres list
+            help dev               | dev
+            dev --data x -h        | dev
+            -h doctor              | doctor
+            help join --help       | join
+            help bench cold-start  | bench cold-start
+            """)
+    void eachWayToAskForHelpGetsThePageOfItsCommand(String call, String command) {
+        String page = output(call);
+
+        assertTrue(page.startsWith("Usage: spg99 " + command + " "), page);
+        assertEquals(output(command + " --help"), page);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgres l                 | list
+            dev --gate                 | --gateway-port
+            dev --data x --reset --ht  | --http-port
+            dev --safekeepers e        | external
+            dev --safekeepers=e        | --safekeepers=external
+            doctor --output =          | json table
+            doctor --output = j        | json
+            help bench cold            | cold-start
+            join --conf                | --config
+            backup copy --he           | --help
+            'config check '            | ''
+            'dev --data '              | ''
+            """)
+    void aWordIsCompleted(String typed, String words) {
+        assertEquals(
+                words, String.join(" ", output("complete-words -- " + typed).lines().toList()));
+    }
+
+    @Test
+    void theLauncherAndTheMainHelpPageKnowEachCommand() throws IOException {
+        String launcher = Files.readString(Path.of("..", "spg99")).replaceFirst("(?s).*?is_server_command\\(\\)", "");
+        String help = Files.readString(Path.of("../client/src/main/java/io/spg99/client/Help.java"));
+        List<String> passedOn = List.of(launcher.substring(0, launcher.indexOf(')')).split("[ |]+", -1));
+
+        Main.commandLine().getSubcommands().forEach((name, command) -> {
+            if (!command.getCommandSpec().usageMessage().hidden()) {
+                assertTrue(passedOn.contains(name), name);
+                assertTrue(help.contains("List.of(\"" + name + "\", "), name);
+            }
+        });
     }
 }

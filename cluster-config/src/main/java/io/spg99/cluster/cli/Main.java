@@ -7,7 +7,7 @@ import io.spg99.settings.HttpsProxy;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -40,6 +40,8 @@ import picocli.CommandLine.Model.CommandSpec;
         footer = "spg99 dev")
 public final class Main {
 
+    private static final List<String> HELP = List.of("help", "-h", "--help");
+
     private Main() {}
 
     public static void main(String[] arguments) {
@@ -50,12 +52,7 @@ public final class Main {
         HttpsProxy.allowPasswords();
         CheckedOutput out = new CheckedOutput(new FileOutputStream(FileDescriptor.out), System.out.charset());
         System.setOut(out);
-        List<String> words = new ArrayList<>(List.of(arguments));
-        if (!words.isEmpty() && words.getFirst().equals("help")) {
-            words.removeFirst();
-            words.add("--help");
-        }
-        System.exit(run(commandLine(), words, out));
+        System.exit(run(commandLine(), List.of(arguments), out));
     }
 
     /**
@@ -64,11 +61,30 @@ public final class Main {
      */
     public static int run(CommandLine commands, List<String> words, CheckedOutput out) {
         commands.setOut(new PrintWriter(out, true, out.charset()));
-        int exitCode = commands.execute(withListForLs(commands, words));
+        int exitCode = words.size() > Completion.ASK.size() && Collections.indexOfSubList(words, Completion.ASK) == 0
+                ? complete(commands, words.subList(Completion.ASK.size(), words.size()))
+                : commands.execute(withListForLs(commands, withHelpAtTheEnd(words)));
         commands.getOut().flush();
         Optional<String> lost = out.failure();
         lost.ifPresent(reason -> commands.getErr().println("spg99: " + reason));
         return lost.isPresent() && exitCode == 0 ? 1 : exitCode;
+    }
+
+    private static int complete(CommandLine commands, List<String> typed) {
+        List<String> before = typed.subList(0, typed.size() - 1).stream()
+                .dropWhile(HELP::contains)
+                .toList();
+        Completion.of(commands, List.of(withListForLs(commands, before)), typed.getLast())
+                .forEach(commands.getOut()::println);
+        return 0;
+    }
+
+    /** Makes {@code help dev} and {@code -h dev} ask for the page of that command. */
+    private static List<String> withHelpAtTheEnd(List<String> words) {
+        return words.isEmpty() || !HELP.contains(words.getFirst())
+                ? words
+                : Stream.concat(words.stream().filter(word -> !HELP.contains(word)), Stream.of("--help"))
+                        .toList();
     }
 
     /** An alias of picocli would also appear in the help and among the suggestions. */

@@ -1,0 +1,40 @@
+package io.spg99.cluster.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+
+/** Tab completion after a command of the server program. The shell's script comes from the client. */
+final class Completion {
+
+    /** The words that a shell's script puts before those typed so far. */
+    static final List<String> ASK = List.of("complete-words", "--");
+
+    private Completion() {}
+
+    /** Returns the words that {@code last} may become. */
+    static Stream<String> of(CommandLine commands, List<String> before, String last) {
+        // Bash passes --output=json as three words, and the other shells pass it as one.
+        int equals = last.indexOf('=');
+        if (last.startsWith("--") && equals > 0) {
+            String option = last.substring(0, equals);
+            return of(commands, Stream.concat(before.stream(), Stream.of(option)).toList(), last.substring(equals + 1))
+                    .map(value -> option + "=" + value);
+        }
+        String prefix = last.equals("=") ? "" : last;
+        String[] words = before.stream().filter(word -> !word.equals("=")).toArray(String[]::new);
+        List<CharSequence> found = new ArrayList<>();
+        AutoComplete.complete(commands.getCommandSpec(), words, words.length, 0, 0, found);
+        // Options wait for their dash, so that the shell offers files where there is no other word.
+        return found.stream()
+                .map(CharSequence::toString)
+                .filter(word -> word.startsWith("-") == prefix.startsWith("-"))
+                .map(word -> word.startsWith("-") ? word : word.toLowerCase(Locale.ROOT))
+                .filter(word -> word.startsWith(prefix))
+                .distinct()
+                .sorted();
+    }
+}

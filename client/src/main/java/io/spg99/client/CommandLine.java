@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the command that a command line names, and runs it or prints its help. */
+/**
+ * Finds the command that a command line names, and runs it or prints its help. The client does not use picocli: its
+ * class files are too old for the archive of loaded classes, so its parser alone makes {@code db list} a third slower.
+ */
 record CommandLine(List<Command> commands) {
 
     void run(List<String> given, Caller caller) throws IOException {

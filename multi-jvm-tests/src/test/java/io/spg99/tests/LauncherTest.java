@@ -259,7 +259,8 @@ class LauncherTest {
     }
 
     @Test
-    void givenAPackage_whenHelpOrCompletionIsAskedFor_thenTheProgramOfThatCommandAnswers_andTheVersionNeedsNone() throws Exception {
+    void givenAPackage_whenHelpOrCompletionIsAskedFor_thenTheProgramOfThatCommandAnswers_andTheVersionNeedsNone()
+            throws Exception {
         unpack();
         Path java = jre("usr/lib/jvm/jre-25", 25);
         Files.writeString(java.resolve("release"), "JAVA_RUNTIME_VERSION=\"25.0.1+8\"\n", StandardOpenOption.APPEND);

@@ -183,14 +183,16 @@ class ServerHelpTest {
             """)
     void aWordIsCompleted(String typed, String words) {
         assertEquals(
-                words, String.join(" ", output("complete-words -- " + typed).lines().toList()));
+                words,
+                String.join(" ", output("complete-words -- " + typed).lines().toList()));
     }
 
     @Test
     void theLauncherAndTheMainHelpPageKnowEachCommand() throws IOException {
         String launcher = Files.readString(Path.of("..", "spg99")).replaceFirst("(?s).*?is_server_command\\(\\)", "");
         String help = Files.readString(Path.of("../client/src/main/java/io/spg99/client/Help.java"));
-        List<String> passedOn = List.of(launcher.substring(0, launcher.indexOf(')')).split("[ |]+", -1));
+        List<String> passedOn =
+                List.of(launcher.substring(0, launcher.indexOf(')')).split("[ |]+", -1));
 
         Main.commandLine().getSubcommands().forEach((name, command) -> {
             if (!command.getCommandSpec().usageMessage().hidden()) {

@@ -21,7 +21,10 @@ final class Completion {
         int equals = last.indexOf('=');
         if (last.startsWith("--") && equals > 0) {
             String option = last.substring(0, equals);
-            return of(commands, Stream.concat(before.stream(), Stream.of(option)).toList(), last.substring(equals + 1))
+            return of(
+                            commands,
+                            Stream.concat(before.stream(), Stream.of(option)).toList(),
+                            last.substring(equals + 1))
                     .map(value -> option + "=" + value);
         }
         String prefix = last.equals("=") ? "" : last;

@@ -13,7 +13,7 @@
 
   <properties>
     <!-- The class path of every command. Each further jar makes the start slower. -->
-    <client.libraries>base,database-settings,pg-wire,jackson-annotations,jackson-core,jackson-databind,snakeyaml,postgresql,zstd-jni</client.libraries>
+    <client.libraries>base,commons-io,database-settings,pg-wire,jackson-annotations,jackson-core,jackson-databind,snakeyaml,postgresql,zstd-jni</client.libraries>
   </properties>
 
   <dependencies>

@@ -1,10 +1,9 @@
 package io.spg99.client;
 
+import io.spg99.base.text.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.Optional;
 
@@ -42,7 +41,7 @@ final class PrepareOptions {
                             "%s: %s is longer than %d KiB; keep the SQL in a procedure of the parent, and CALL that"
                                     .formatted(option, file, MAX_BYTES / 1024));
                 }
-                return decode(bytes);
+                return SavedText.decode(bytes);
             } catch (CharacterCodingException e) {
                 throw Failure.wrongCall("%s: %s is not valid UTF-8".formatted(option, file));
             } catch (IOException e) {
@@ -50,14 +49,5 @@ final class PrepareOptions {
                         .formatted(option, file));
             }
         });
-    }
-
-    /** Windows PowerShell writes UTF-16 with a byte order mark, whose first byte never occurs in UTF-8. */
-    private static String decode(byte[] bytes) throws CharacterCodingException {
-        boolean isUtf16 = bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) >= 0xFE;
-        return (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                .newDecoder()
-                .decode(ByteBuffer.wrap(bytes))
-                .toString();
     }
 }

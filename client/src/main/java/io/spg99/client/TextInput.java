@@ -1,11 +1,8 @@
 package io.spg99.client;
 
+import io.spg99.base.text.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -45,17 +42,10 @@ final class TextInput {
             throw Failure.failed("it is larger than %d MiB".formatted(maxBytes >> 20));
         }
         try {
-            String text =
-                    charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-            return (text.startsWith("\uFEFF") ? text.substring(1) : text).replaceAll("\r\n?", "\n");
-        } catch (CharacterCodingException e) {
+            return SavedText.decode(bytes).replaceAll("\r\n?", "\n");
+        } catch (IOException e) {
             throw Failure.failed("it is not text in UTF-8: save it as UTF-8");
         }
-    }
-
-    private static Charset charset(byte[] bytes) {
-        int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xFF) << 8 | (bytes[1] & 0xFF);
-        return mark == 0xFFFE || mark == 0xFEFF ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     }
 
     /** Removes the quotes that stay around a value from {@code jq} without {@code -r}, or from Docker's env files. */

@@ -9,6 +9,7 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.Role;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -117,6 +118,14 @@ class NodeFileTest {
                 NodeFile.read(Files.writeString(directory.resolve("node.conf"), text, Charset.forName(charset)));
         assertEquals("'Zo\u00EB'", file.name());
         assertEquals("never", file.idleTimeout());
+    }
+
+    @Test
+    void givenACommentInAnotherEncoding_whenRead_thenItDoesNoHarm() throws IOException {
+        Files.writeString(directory.resolve("shared.conf"), "spg99.node.roles = [gateway]");
+        Path file = Files.writeString(
+                directory.resolve("node.conf"), "# Zo\u00EB\ninclude \"shared.conf\"\n", StandardCharsets.ISO_8859_1);
+        assertEquals(Set.of(Role.GATEWAY), NodeFile.read(file).roles());
     }
 
     @Test

@@ -2,8 +2,10 @@ package io.spg99.lifecycle.signin;
 
 import io.spg99.base.text.Digests;
 import io.spg99.base.text.Quoting;
+import io.spg99.base.text.SavedText;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -85,8 +87,11 @@ record CodeFlow(ProviderSettings provider, Fetched<Discovery> discovery, IdToken
             return Optional.empty();
         }
         byte[] bytes = ProviderHttp.read(provider.secretFile().get(), "client-secret-file");
-        return Optional.of(
-                new String(bytes, StandardCharsets.UTF_8).replace("\uFEFF", "").strip());
+        try {
+            return Optional.of(SavedText.decode(bytes).strip());
+        } catch (CharacterCodingException e) {
+            throw new IOException("its client-secret-file is not text: save it as UTF-8", e);
+        }
     }
 
     private String basic(String secret) {

@@ -1,8 +1,8 @@
 package io.spg99.cluster.input;
 
+import io.spg99.base.text.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -34,12 +34,6 @@ public final class TextFile {
             throw new UserError(
                     "%s has more than %d bytes: check that it is the right file".formatted(name, MAX_BYTES));
         }
-        String text = new String(bytes, isUtf16(bytes) ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-        return (text.startsWith("\uFEFF") ? text.substring(1) : text).replaceAll("\r\n?", "\n");
-    }
-
-    private static boolean isUtf16(byte[] bytes) {
-        int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xFF) << 8 | (bytes[1] & 0xFF);
-        return mark == 0xFFFE || mark == 0xFEFF;
+        return SavedText.decodeLeniently(bytes).replaceAll("\r\n?", "\n");
     }
 }

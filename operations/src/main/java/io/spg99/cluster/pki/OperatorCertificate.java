@@ -1,9 +1,9 @@
 package io.spg99.cluster.pki;
 
 import com.typesafe.config.Config;
+import io.spg99.base.text.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore.PrivateKeyEntry;
@@ -102,7 +102,7 @@ public final class OperatorCertificate {
             if (bytes.length > MAX_FILE_BYTES) {
                 throw new IOException(file + " is too large for a certificate or a key");
             }
-            return new String(bytes, StandardCharsets.UTF_8);
+            return SavedText.decodeLeniently(bytes);
         }
     }
 

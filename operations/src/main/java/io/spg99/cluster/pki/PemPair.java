@@ -80,7 +80,7 @@ final class PemPair {
 
     private static List<Object> objects(String text, String file) throws IOException {
         List<Object> objects = new ArrayList<>();
-        // A byte order mark or indentation would hide the first line of a block.
+        // Indentation, or the byte order mark of one of several joined files, would hide the first line of a block.
         String plain = text.replace("\uFEFF", "").lines().map(String::strip).collect(Collectors.joining("\n"));
         try (PEMParser parser = new PEMParser(new StringReader(plain))) {
             for (Object object = parser.readObject(); object != null; object = parser.readObject()) {

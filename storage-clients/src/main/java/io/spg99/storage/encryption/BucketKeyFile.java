@@ -1,9 +1,9 @@
 package io.spg99.storage.encryption;
 
 import io.spg99.base.file.DurableFiles;
+import io.spg99.base.text.SavedText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -54,8 +54,7 @@ public final class BucketKeyFile implements KeySource {
 
     private String read() throws BucketKeyException {
         try (InputStream in = Files.newInputStream(file)) {
-            // An editor may have added a byte order mark.
-            return new String(in.readNBytes(MOST_BYTES), StandardCharsets.UTF_8).replace("\uFEFF", "");
+            return SavedText.decodeLeniently(in.readNBytes(MOST_BYTES));
         } catch (NoSuchFileException e) {
             throw new BucketKeyException(
                     "the file of bucket keys %s does not exist".formatted(file),

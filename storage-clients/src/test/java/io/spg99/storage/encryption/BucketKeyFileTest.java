@@ -13,6 +13,7 @@ import com.google.crypto.tink.TinkJsonProtoKeysetFormat;
 import com.google.crypto.tink.aead.PredefinedAeadParameters;
 import io.spg99.testing.rules.Seed;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BucketKeyFileTest {
 
@@ -56,9 +59,11 @@ class BucketKeyFileTest {
         }
     }
 
-    @Test
-    void givenAFileFromAnotherEditor_thenItHasTheSameKeys() throws IOException {
-        Path path = Files.writeString(directory.resolve("f"), "\uFEFF" + keys.secretText() + "\r\n\r\n");
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void givenAFileFromAnotherEditor_thenItHasTheSameKeys(String charset) throws IOException {
+        Path path = Files.writeString(
+                directory.resolve("f"), "\uFEFF" + keys.secretText() + "\r\n\r\n", Charset.forName(charset));
 
         assertEquals(keys, new BucketKeyFile(path).keys());
     }

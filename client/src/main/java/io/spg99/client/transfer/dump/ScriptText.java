@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.dump;
 
+import io.spg99.base.text.SavedText;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -65,8 +66,9 @@ public record ScriptText(InputStream utf8, String encoding, boolean utf16) {
     }
 
     private static ScriptText of(InputStream file, boolean exact) throws IOException {
-        InputStream in = new BufferedInputStream(file, HEAD_BYTES);
-        Optional<Charset> marked = skipByteOrderMark(in);
+        SavedText saved = SavedText.open(file);
+        Optional<Charset> marked = saved.marked();
+        InputStream in = new BufferedInputStream(saved.bytes(), HEAD_BYTES);
         in.mark(HEAD_BYTES);
         String head = new String(in.readNBytes(HEAD_BYTES), marked.orElse(StandardCharsets.ISO_8859_1));
         in.reset();
@@ -103,18 +105,5 @@ public record ScriptText(InputStream utf8, String encoding, boolean utf16) {
                     + " make the dump with --encoding=UTF8 or with -Fc");
         }
         return Charset.forName(encoding.replace('_', '-'), StandardCharsets.ISO_8859_1);
-    }
-
-    private static Optional<Charset> skipByteOrderMark(InputStream in) throws IOException {
-        in.mark(3);
-        int two = in.read() << 8 | in.read();
-        if (two == 0xFFFE || two == 0xFEFF) {
-            return Optional.of(two == 0xFFFE ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_16BE);
-        }
-        if (two == 0xEFBB && in.read() == 0xBF) {
-            return Optional.of(StandardCharsets.UTF_8);
-        }
-        in.reset();
-        return Optional.empty();
     }
 }

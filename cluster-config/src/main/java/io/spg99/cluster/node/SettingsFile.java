@@ -174,6 +174,12 @@ public final class SettingsFile {
                         if (!path.startsWith(ProviderSettings.PATH + ".")) {
                             check(file, path, entry.getValue(), settings, defaults);
                         }
+                    } else if (path.toLowerCase(Locale.ROOT).startsWith("spg99.")) {
+                        throw wrong(
+                                file,
+                                origin,
+                                path,
+                                "is not a setting; did you mean " + path.toLowerCase(Locale.ROOT) + "?");
                     } else if (defaults.hasPath("spg99." + path) && !settings.hasPath("spg99." + path)) {
                         throw wrong(file, origin, path, "is not a setting; did you mean spg99." + path + "?");
                     }

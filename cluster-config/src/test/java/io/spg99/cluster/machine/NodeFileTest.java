@@ -70,6 +70,7 @@ class NodeFileTest {
                     spg99.lifecycle.default-idle-timeout = 500ms    | from 1 second
                     spg99.lifecycle.default-postgres-version = 16   | must be 17 or 18
                     address.advertise = wal.example                 | did you mean spg99.address.advertise?
+                    SPG99.gateway.port = 6543                       | did you mean spg99.gateway.port?
                     """)
     void givenALineThatWouldBeMisread_whenRead_thenItIsNamed(String line, String hint) throws IOException {
         assertRefused("spg99.node.roles = [control]\r\n" + line + "\r\n", "line 2", hint);

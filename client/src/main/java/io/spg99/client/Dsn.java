@@ -61,21 +61,18 @@ record Dsn(
 
     /** @throws Failure if there is no such database */
     static Dsn of(Call call) {
-        return of(call, call.database(), Optional.empty());
-    }
-
-    static Dsn of(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        return parse(call, name, credentials(call, name), gateways);
+        DatabaseName name = call.database();
+        return parse(call, name, credentials(call, name), Optional.empty());
     }
 
     /** Takes one request less than {@link #of}, for a database that is known to exist. */
-    static Dsn ofOwn(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        return parse(call, name, ownCredentials(call, name), gateways);
+    static Dsn ofOwn(Call call, DatabaseName name) {
+        return parse(call, name, ownCredentials(call, name), Optional.empty());
     }
 
     /** Has the tenant's password, also for a branch. */
-    static Dsn ofTenant(Call call, DatabaseName name, Optional<GatewayList> gateways) {
-        return parse(call, name, tenantCredentials(call, name), gateways);
+    static Dsn ofTenant(Call call, DatabaseName name) {
+        return parse(call, name, tenantCredentials(call, name), Optional.empty());
     }
 
     /** The usual login of a limited key could end during an import or an export, although the key lasts longer. */

@@ -115,7 +115,7 @@ final class EachAccess {
                                 .get(Api.path("v2", "tenants", database.tenant()))
                                 .text("pg_user"),
                         List.of())
-                : EachLogins.of(Dsn.ofTenant(call, database, Optional.empty())));
+                : EachLogins.of(Dsn.ofTenant(call, database)));
     }
 
     /** A proxy can answer 404 while the platform is away, and that must not count as a deletion. */
@@ -137,7 +137,7 @@ final class EachAccess {
     }
 
     Dsn dsn(DatabaseName name) {
-        return patiently(() -> Dsn.ofOwn(call, name, Optional.empty()));
+        return patiently(() -> Dsn.ofOwn(call, name));
     }
 
     /**

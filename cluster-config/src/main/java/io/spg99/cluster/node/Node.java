@@ -399,7 +399,7 @@ public final class Node {
     }
 
     /**
-     * Like {@link #health}, for a supervisor that stops the next node as soon as this one is ready: this node's
+     * The health of each role, for a supervisor that stops the next node as soon as this one is ready: this node's
      * Safekeeper must be able to stand in for the one that will be stopped.
      */
     public SortedMap<String, Health.RoleHealth> readiness() {

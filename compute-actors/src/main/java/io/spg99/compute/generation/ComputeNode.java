@@ -25,7 +25,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -159,11 +158,6 @@ public class ComputeNode implements AutoCloseable {
      */
     public void sweep() throws IOException {
         cleanup.removeEarlierRun();
-    }
-
-    /** Starts a spare server while the node is idle, so that the first start is as fast as the later ones. */
-    public void warmUp(String image) {
-        provisioner.spares().refill(image, Duration.ZERO);
     }
 
     /**

@@ -25,10 +25,6 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, 
             detail = MessageBounds.text(detail);
             hint = MessageBounds.text(hint);
         }
-
-        public boolean failed() {
-            return !sqlState.equals(SUCCESS);
-        }
     }
 
     /**

@@ -52,7 +52,7 @@ public final class SlotStore {
     /** The reasons for drops that no report has told yet. A round can fail after a drop. */
     private final Map<String, String> dropped = new ConcurrentHashMap<>();
 
-    /** Like the other constructor, and also limits the slots to the server's share of the disk. */
+    /** The store also limits the slots to the server's share of the disk. */
     public SlotStore(
             WriterAddress writer,
             Path pgdata,

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -41,7 +42,7 @@ class SpareServersTest {
 
     private static ComputeNode warm(TestDatabase database) throws IOException {
         ComputeNode node = database.node();
-        node.warmUp(database.image);
+        node.provisioner().spares().refill(database.image, Duration.ZERO);
         return node;
     }
 

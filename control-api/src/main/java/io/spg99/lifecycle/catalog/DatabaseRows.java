@@ -118,7 +118,10 @@ public final class DatabaseRows implements DatabaseCatalog {
         });
     }
 
-    /** The same with shared roles. Returns the names of those that the statement should mention. */
+    /**
+     * Enters a database that a statement or a login creates. If it is a branch, it gets no password of its own. Returns
+     * the names of the shared roles that the statement should mention.
+     */
     public CompletionStage<List<String>> addForSql(
             DatabaseSpec spec, List<String> allowedAddresses, SiblingRows.Attributes attributes, NewRoles roles) {
         AtomicReference<List<String>> mentioned = new AtomicReference<>(List.of());

@@ -70,7 +70,7 @@ final class Turn {
      * Execute that finds none left reports the statement's own command tag.
      */
     void skipRemainingRows(ByteBuf out) {
-        ClientMessages.statement(out, "MOVE ALL IN " + LIMITED_PORTAL, List.of(), 0);
+        ClientMessages.statement(out, "", "MOVE ALL IN " + LIMITED_PORTAL, List.of(), 0);
         ClientMessages.execute(out, LIMITED_PORTAL, 0);
         ClientMessages.flush(out);
     }
@@ -86,9 +86,9 @@ final class Turn {
     /** BEGIN adopts an implicit transaction. Without it ROLLBACK would leave a warning in the database's log. */
     static void rollBack(ByteBuf out, boolean inBlock) {
         if (!inBlock) {
-            ClientMessages.statement(out, "BEGIN", List.of(), 0);
+            ClientMessages.statement(out, "", "BEGIN", List.of(), 0);
         }
-        ClientMessages.statement(out, "ROLLBACK", List.of(), 0);
+        ClientMessages.statement(out, "", "ROLLBACK", List.of(), 0);
         ClientMessages.sync(out);
     }
 }

@@ -21,7 +21,7 @@ public enum LimitKind {
         return this == STORAGE ? limits.maxStorageBytes() : limits.maxWalRate();
     }
 
-    /** Returns {@code limits} with this one as {@code text} says, or empty if the text breaks the {@link #rule}. */
+    /** Returns {@code limits} with this one as {@code text} says, or empty if the text breaks its rule. */
     public Optional<Limits> parse(String text, Limits limits) {
         return type().parse(text.strip()).map(value -> with(type().json(value), limits));
     }

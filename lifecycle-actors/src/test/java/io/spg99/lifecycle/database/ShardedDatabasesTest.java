@@ -123,18 +123,13 @@ class ShardedDatabasesTest {
         Stream.concat(leases, others).forEach(message -> serialization.verifySerialization(message, true));
     }
 
-    record PreviousDescribed(DatabaseView view) implements LifecycleMessage {}
-
     @Test
-    void givenADescriptionWithALoad_thenBothReleasesReadEachOthersForm() {
+    void givenADescriptionWithALoad_whenSerialized_thenItIsTheSame() {
         DatabaseView view = DatabaseView.of(Samples.spec("db1"), "ready", Instant.EPOCH);
         CurrentLoad load = new CurrentLoad(1.25, 2, 1L << 33, 4, Optional.of("it has one CPU"));
         DatabaseReply described =
                 new DatabaseReply.Described(view, Optional.empty(), Optional.empty(), List.of(), Optional.of(load));
         assertEquals(described, readAs(described, DatabaseReply.Described.class));
-        assertEquals(new PreviousDescribed(view), readAs(described, PreviousDescribed.class));
-        assertEquals(
-                new DatabaseReply.Described(view), readAs(new PreviousDescribed(view), DatabaseReply.Described.class));
     }
 
     private static Object readAs(LifecycleMessage message, Class<?> type) {

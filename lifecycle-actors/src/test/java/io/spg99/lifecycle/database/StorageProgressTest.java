@@ -87,20 +87,7 @@ class StorageProgressTest {
         awaitMailbox();
         assertNothingSent(world.pageserver);
 
-        world.report(new GenerationEvent.Load(
-                2,
-                Duration.ZERO,
-                0,
-                0,
-                0,
-                true,
-                Optional.empty(),
-                Optional.empty(),
-                false,
-                Optional.empty(),
-                0,
-                Optional.empty(),
-                Duration.ZERO));
+        world.report(DatabaseFixtures.load(2, Duration.ZERO, 0, 0, 0, true, Optional.empty()));
         assertEquals(first, world.pageserver.receiveMessage());
     }
 

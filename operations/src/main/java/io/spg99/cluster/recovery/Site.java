@@ -59,7 +59,10 @@ public interface Site {
 
     Recoveries recoveries(ObjectStore bucket, TimelineId platform);
 
-    /** Like {@link #postgres}, with the builds that were added to this machine. */
+    /**
+     * Returns the PostgreSQL that the node would run, with the builds that were added to this machine. It is unpacked
+     * into the directory if necessary.
+     */
     PostgresBuilds builds(Path directory, OsUser user) throws IOException;
 
     BaseFiles baseFiles(BaseImages images);

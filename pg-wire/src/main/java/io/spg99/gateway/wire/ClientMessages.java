@@ -81,14 +81,10 @@ public final class ClientMessages {
      * One statement by the extended protocol, all of it unnamed: Parse, Bind, Describe, Execute. The server chooses the parameters' types;
      * values go and come as text.
      *
+     * @param portal     a named one lasts until it is closed or its transaction ends
      * @param parameters empty for NULL
      * @param maxRows    after which the server stops; 0 for all
      */
-    public static void statement(ByteBuf out, String sql, List<Optional<String>> parameters, int maxRows) {
-        statement(out, "", sql, parameters, maxRows);
-    }
-
-    /** The same in a portal with this name, which lasts until it is closed or its transaction ends. */
     public static void statement(
             ByteBuf out, String portal, String sql, List<Optional<String>> parameters, int maxRows) {
         int start = ServerMessages.begin(out, Protocol.PARSE);

@@ -41,7 +41,7 @@ public final class InstalledPostgres {
     private InstalledPostgres() {}
 
     /**
-     * Does the same for any major version.
+     * Opens an installation of this major version.
      *
      * @param home has {@code bin}, {@code lib} and {@code share}, or is {@code /usr} for Debian's packages
      * @param directory for the platform's own; older ones there are removed

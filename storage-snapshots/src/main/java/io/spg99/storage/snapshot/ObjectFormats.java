@@ -48,10 +48,6 @@ public final class ObjectFormats {
         }
     };
 
-    public static Optional<String> check(ObjectStore objects, String key, Format format) throws IOException {
-        return problem(objects, key, format).map(Problem::text);
-    }
-
     /** A failure to read the object is thrown, because it says nothing about the object. */
     public static Optional<Problem> problem(ObjectStore objects, String key, Format format) throws IOException {
         byte[] bytes;

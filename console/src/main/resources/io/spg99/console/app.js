@@ -139,7 +139,7 @@ async function begin() {
   update();
 }
 
-/** A node of an older release has no sign-ins, and a refusal here must not end the session. */
+/** A refusal here must not end the session. */
 async function loadOfferedProviders() {
   const found = await fetch('/v2/sign-ins/providers').then((response) => response.json()).catch(() => ({}));
   platform.providers = found.providers ?? [];

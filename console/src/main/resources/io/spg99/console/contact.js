@@ -62,8 +62,7 @@ async function askForHealth() {
   try {
     const response = await fetch(PATH, { cache: 'no-store', signal: AbortSignal.timeout(REQUEST_LIMIT_MS) });
     const body = await response.json();
-    // During an upgrade, a node of the previous release may answer. It reports neither a status nor problems.
-    return body.roles ? { status: body.ready ? 'ready' : 'unavailable', problems: [], ...body } : undefined;
+    return body.roles ? body : undefined;
   } catch {
     return undefined;
   }

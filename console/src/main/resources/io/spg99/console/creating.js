@@ -45,7 +45,6 @@ export async function askToCreate() {
       if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant)) {
         await put(`/v2/tenants/${encodeURIComponent(tenant)}`);
       }
-      // An older node refuses the field, so it is sent only if the user has chosen a locale.
       const locale = String(form.get('locale')).trim() || undefined;
       await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size'), locale, postgres_version: versionOf(form) });
       say(t('created_database', { name }));

@@ -92,7 +92,7 @@ export class Feed {
     update();
   }
 
-  /** An older node has no records, and the events are then shown alone. @param {number} offset @returns {Promise<Operation[] | undefined>} */
+  /** After a failure, the events are shown alone. @param {number} offset @returns {Promise<Operation[] | undefined>} */
   async recordsFrom(offset) {
     const { database } = this.filter;
     const query = new URLSearchParams({ ...(database ? { database } : {}), limit: String(AT_ONCE), offset: String(offset) });

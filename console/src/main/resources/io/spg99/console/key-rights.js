@@ -126,7 +126,7 @@ export class RightsFields {
       }`;
   }
 
-  /** Returns the fields of the request. JSON leaves the undefined ones out, which an older node would refuse. @param {FormData} form */
+  /** Returns the fields of the request. JSON leaves the undefined ones out. @param {FormData} form */
   values(form) {
     return {
       scope: this.scope,

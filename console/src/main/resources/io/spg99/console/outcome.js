@@ -9,8 +9,8 @@ const POLL_MS = 500;
 const AWAY = [0, 502, 503, 504];
 
 /**
- * Returns the record of the operation that an answer names, once it has ended. An older node has no record, and the
- * caller must then watch the object itself.
+ * Returns the record of the operation that an answer names, once it has ended. Without a record, the
+ * caller must watch the object itself.
  *
  * @param {{operation_id?: string | null}} answer
  * @param {(progress: string) => void} [onProgress]

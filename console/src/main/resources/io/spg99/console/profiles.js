@@ -11,7 +11,7 @@ export const PROFILES = ['L1', 'L2', 'L3', 'L4', 'L5'];
 let sizes = [];
 
 export async function loadProfiles() {
-  // During an upgrade, an older node may answer that does not have this route. The names are then shown alone.
+  // After a failure, the names are shown alone.
   ({ items: sizes } = await get('/v2/profiles').catch(() => ({ items: [] })));
   update();
 }

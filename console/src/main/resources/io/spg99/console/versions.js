@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { get } from './api.js';
 import { t } from './words.js';
 
-/** Returns the default and the installed versions. An older node names none. @returns {Promise<{postgres_version?: number, postgres_versions?: number[]}>} */
+/** Returns the default and the installed versions. A failure gives none. @returns {Promise<{postgres_version?: number, postgres_versions?: number[]}>} */
 export function offeredVersions() {
   return get('/v2/database-settings').catch(() => ({}));
 }

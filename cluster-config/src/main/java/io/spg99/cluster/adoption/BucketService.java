@@ -25,7 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class BucketService {
 
-    /** Pageservers of earlier releases do not register under this key, so they get no message that they cannot read. */
     static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "spg99-bucket-timelines");
 
     private static final Logger LOG = LoggerFactory.getLogger(BucketService.class);

@@ -23,7 +23,6 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps this node's copy of the {@link CertificateRecords} equal to the other copies, and stores it. It runs on every
@@ -67,8 +66,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
 
     record Digest(int digest, ActorRef<Message> from) implements Message, NodeMessage {}
 
-    /** @param part null from a release before format 12, which merges each part as if it were a whole copy */
-    record Copy(CertificateRecords records, @Nullable MessagePart part) implements Message, NodeMessage {}
+    record Copy(CertificateRecords records, MessagePart part) implements Message, NodeMessage {}
 
     private record Peers(Set<ActorRef<Message>> all) implements Message {}
 

@@ -64,7 +64,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
     /** In a row, at which it would be this node's turn, with others missing. */
     private static final int LOOKS_BEFORE = 6;
 
-    /** The same, with others that can be reached and say nothing: those of earlier builds know no question. Each takes {@link #ANSWER_LIMIT}. */
+    /** The same, with others that can be reached and say nothing. Each takes {@link #ANSWER_LIMIT}. */
     private static final int LOOKS_BEFORE_SILENCE = 10;
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);

@@ -182,8 +182,8 @@ final class ControlRole {
     }
 
     /**
-     * Revokes the keys of grants that are too wide, before the API serves. It is repeated, because a control node of an
-     * earlier release can still give such keys.
+     * Revokes the keys of grants that are too wide, before the API serves. It is repeated, because a control node of
+     * release 0.6.0 can still give such keys.
      */
     private void watchGrants(Catalog catalog) {
         WideGrants wide = new WideGrants(ProviderSettings.all(node.config()));

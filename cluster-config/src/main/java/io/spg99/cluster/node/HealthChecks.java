@@ -126,7 +126,7 @@ final class HealthChecks {
         faults.addAll(new DatabaseFaults(
                         settings.name(), SystemDatabase.ID, node.resources().databaseProblems())
                 .find(lacksSafekeeper));
-        // The start creates some of the files. An earlier release cannot read a report with an unknown kind.
+        // The start creates some of the files. Release 0.6.0 cannot read a report with an unknown kind.
         if (started) {
             faults.addAll(files.faults(
                     NodeList.membersWithout(node.system(), Format.V18).isEmpty()

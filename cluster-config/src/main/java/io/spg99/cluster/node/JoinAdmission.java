@@ -100,7 +100,7 @@ final class JoinAdmission implements NodeAdmission {
                 .thenCompose(papers -> record(applicant, papers).thenApply(done -> papers));
     }
 
-    /** The previous release sends no name. Such a node reports its certificates when it is upgraded. */
+    /** If the request has no name, the node itself reports its certificates when it starts. */
     private CompletionStage<?> record(Applicant applicant, Papers papers) {
         Optional<String> name =
                 SigningRequest.node(Objects.requireNonNull(applicant.requests().get(TlsIdentity.MEMBER)));

@@ -73,11 +73,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
 
     record Report(long uid, Load load, int digest, ActorRef<Message> from) implements Message, NodeMessage {}
 
-    /** @param part null from a release before format 12, which merges each part as if it were a whole copy */
-    record Copy(
-            NodeRecords records,
-            ActorRef<Message> from,
-            @Nullable MessagePart part) implements Message, NodeMessage {}
+    record Copy(NodeRecords records, ActorRef<Message> from, MessagePart part) implements Message, NodeMessage {}
 
     private record MemberChanged(ClusterEvent.MemberEvent event) implements Message {}
 
@@ -338,15 +334,12 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 .forEach(member -> registryOf(member).tell(report));
     }
 
-    /** Only the last part names this actor, because a release before format 12 answers every part with its copy. */
     private void sendCopy(ActorRef<Message> to) {
-        ActorRef<Message> own = getContext().getSelf();
-        ActorRef<Message> nobody = getContext().getSystem().ignoreRef();
         MessagePart.split(
                         List.copyOf(records.nodes().entrySet()),
                         MOST_ENTRIES,
-                        (entries, part) ->
-                                new Copy(NodeRecords.of(entries.stream()), part.endsSeries() ? own : nobody, part))
+                        (entries, part) -> new Copy(
+                                NodeRecords.of(entries.stream()), getContext().getSelf(), part))
                 .forEach(to::tell);
     }
 

@@ -34,8 +34,8 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
      *
      * @param accepting    whether it takes new databases
      * @param drainedSince when its drain finished, in milliseconds of the epoch; otherwise 0
-     * @param obstacle     why its drain cannot finish; null if it can, and from an earlier release
-     * @param room         null if it runs no databases, and from an earlier release
+     * @param obstacle     why its drain cannot finish; null if it can
+     * @param room         null if it runs no databases
      * @param refusals     how many of its wakes have given up waiting for room
      */
     record Load(
@@ -65,7 +65,7 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
         return row(name).map(Row::node);
     }
 
-    /** @param usualPort for nodes of the previous release, which do not say theirs */
+    /** @param usualPort for a node whose stored record has no port */
     List<String> gateways(int usualPort) {
         return rows().map(Row::facts)
                 .filter(facts -> facts.has(Role.GATEWAY))

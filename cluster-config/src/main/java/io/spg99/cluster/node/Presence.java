@@ -49,7 +49,7 @@ record Presence(long uid, long began, int revision, Stage stage, long since, Fac
             zone = Objects.requireNonNullElse(zone, "");
         }
 
-        /** A release without zones passes the facts on without the zone, and both copies must become equal. */
+        /** A release without zones has stored the facts without the zone, and all copies must become equal. */
         private Facts merge(Facts other) {
             return zone.isEmpty() && !other.zone.isEmpty() ? other : this;
         }

@@ -48,7 +48,7 @@ final class Revocations {
 
     enum Result {
         REVOKED,
-        /** As for a node that has only run the previous release. */
+        /** The records have no certificate of that node. */
         NONE_KNOWN,
         /** This node's disk has failed. */
         NOT_STORED

@@ -34,7 +34,7 @@ final class StorageReporter {
 
     record Request(ActorRef<Report> replyTo) implements NodeMessage {}
 
-    /** @param disk null if the node runs no databases, and from an earlier release */
+    /** @param disk null if the node runs no databases */
     record Report(NodeStorage storage, @Nullable ComputeDisk disk) implements NodeMessage {}
 
     private StorageReporter() {}

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out that the platform was recovered from its bucket while this cluster still runs. Only compute nodes and
  * Pageservers can read the bucket. The first one that sees a later recovery registers with the receptionist, and so
- * tells all other nodes. A node of an earlier release ignores that registration.
+ * tells all other nodes.
  *
  * <p>Each check that finds no recovery renews the node's {@link CommitFence}. So a node that was frozen acknowledges
  * nothing until it has checked again. Commits must go on while the bucket is away, so a check also counts if its request

@@ -6,11 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.pacing.GossipPacer;
-import io.spg99.compute.capacity.Room;
 import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.ClusterNodes.Changed;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
@@ -30,7 +27,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
-import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -107,26 +103,10 @@ class NodeRegistryTest {
                 .untilAsserted(assertion);
     }
 
-    /** The load of a node, as the release before the room has it. */
-    record EarlierLoad(int databases, boolean accepting, long drainedSince) {}
-
-    private static void assertLoadsTravelBetweenReleases(ActorSystem<?> system) throws IOException {
-        ObjectMapper mapper =
-                JacksonObjectMapperProvider.get(system).getOrCreate("jackson-cbor", Optional.of(new CBORFactory()));
-        NodeTable.Load load = new NodeTable.Load(3, true, 0, null, new Room(1000, 500, 100, 2), 7);
-        EarlierLoad earlier = new EarlierLoad(3, true, 0);
-        assertEquals(load, mapper.readValue(mapper.writeValueAsBytes(load), NodeTable.Load.class));
-        assertEquals(earlier, mapper.readValue(mapper.writeValueAsBytes(load), EarlierLoad.class));
-        assertEquals(
-                new NodeTable.Load(3, true, 0, null, null, 0),
-                mapper.readValue(mapper.writeValueAsBytes(earlier), NodeTable.Load.class));
-    }
-
     @Test
     void aNodeIsDrainedStoppedLostAndRemoved() throws IOException {
         Running first = start("db1");
         await(() -> assertEquals(List.of("up"), first.states()));
-        assertLoadsTravelBetweenReleases(first.system());
         Running second = start("db2", first.address());
         await(() -> assertEquals(List.of("up", "up"), first.states()));
 

@@ -160,7 +160,7 @@ class RotationPartTest {
             RotationPart.start(start("gw", Role.GATEWAY, issued, key), issued);
             String refusal = assertThrows(RuntimeException.class, () -> get(rotation.rotateMasterKey(Optional.empty())))
                     .toString();
-            assertTrue(refusal.contains("db2 is still starting, or runs an earlier release"), refusal);
+            assertTrue(refusal.contains("db2 is still starting"), refusal);
             RotationPart.startControl(db2, two, () -> listed);
 
             for (KeyRotation.CaStep step : KeyRotation.CaStep.values()) {

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** The client addresses that each database allows. They are no state of its actor, so older nodes cannot lose them. */
+/** The client addresses that each database allows. They are no state of its actor. */
 public final class AllowedAddressRows {
 
     private final Sql sql;

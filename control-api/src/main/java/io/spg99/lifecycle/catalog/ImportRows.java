@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 
-/** The marks of unfinished imports. They are no state of a Database actor, so older nodes cannot lose them. */
+/** The marks of unfinished imports. They are no state of a Database actor. */
 public final class ImportRows {
 
     /** Whether the row {@code d} of {@code catalog.database} has a mark. */

@@ -38,7 +38,7 @@ public final class IntegrityRows {
     /** The most by which the commit of a new database can follow its {@code created_at}, with clocks that differ. */
     private static final Duration LATE_COMMITS = Duration.ofMinutes(10);
 
-    /** The control nodes of earlier releases keep their requests in {@code integrity.requested}. */
+    /** Earlier releases have stored their requests in {@code integrity.requested}. */
     private static final String COLUMNS = """
             SELECT i.*, coalesce(t.name, 'spg99') AS tenant, coalesce(d.name, 'spg99') AS name,
                    coalesce(upper(o.kind), i.requested) AS mode, o.id AS operation_id, o.started_at

@@ -23,7 +23,7 @@ public final class KeptAnswers {
     /** Longer than any request runs: its node has died, and the next one may begin anew. */
     private static final Duration ABANDONED = Duration.ofMinutes(1);
 
-    /** The status of a row without an answer that must not be removed as abandoned. Older releases keep it too. */
+    /** The status of a row without an answer that must not be removed as abandoned. */
     private static final int NO_STATUS = 0;
 
     /** What is known of a request that begins. */

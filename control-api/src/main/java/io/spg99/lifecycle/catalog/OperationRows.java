@@ -92,7 +92,7 @@ public final class OperationRows {
                 WHERE started_at < ? AND coalesce(ended_at, heard_at) < ?
                 ORDER BY started_at LIMIT 100 FOR UPDATE SKIP LOCKED)""";
 
-    /** Only the control nodes of earlier releases write this table. */
+    /** Only earlier releases have written this table. */
     private static final String FORGET_TABLE_RESTORES = """
             DELETE FROM catalog.table_restore WHERE id IN (
                 SELECT id FROM catalog.table_restore WHERE updated_at < ?

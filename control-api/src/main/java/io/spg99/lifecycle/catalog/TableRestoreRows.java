@@ -33,7 +33,7 @@ public final class TableRestoreRows {
                 details = excluded.details, heard_at = now(), ended_at = excluded.ended_at
             WHERE known.state = 'running'""";
 
-    /** The control nodes of earlier releases write {@code table_restore}. No node could write while the catalog was down. */
+    /** Earlier releases have written {@code table_restore}. No node could write while the catalog was down. */
     private static final String READ = """
             SELECT details, greatest(heard_at, pg_postmaster_start_time()) < now() - ? * interval '1 second', cancellation
             FROM (SELECT id, database_id, details, heard_at, CASE state WHEN 'cancelled' THEN error END AS cancellation

@@ -22,7 +22,7 @@ public record UnfinishedImport(
     public static final String FAILED = "failed";
     public static final String INTERRUPTED = "interrupted";
 
-    /** Released clients and stored marks have only this end of the source to say that an import follows. */
+    /** Clients and stored marks have only this end of the source to say that an import follows. */
     static final String FOLLOW_SUFFIX = " (--follow)";
 
     /** Whether the import was begun with {@code --follow}, and so may have changed its source. */

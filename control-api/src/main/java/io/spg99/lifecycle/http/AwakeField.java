@@ -62,7 +62,7 @@ record AwakeField(Catalog catalog, Gateways gateways) {
         jobs.forEach(job -> entries.add(entry("job", job)));
         merge(answers.received()).forEach(cause -> entries.add(entry(cause)));
         if (answers.missing() > 0) {
-            entries.add(entry("unknown", "a Gateway that did not answer, or runs an older release, may have clients"));
+            entries.add(entry("unknown", "a Gateway that did not answer may have clients"));
         }
         return entries;
     }

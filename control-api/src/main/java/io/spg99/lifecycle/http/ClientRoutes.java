@@ -89,12 +89,7 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
                 .flatMap(listed -> listed.recent().stream())
                 .toList();
         if (!recent.isEmpty()) {
-            json.put(
-                    "recent_logins",
-                    recentLogins(
-                            recent,
-                            answers.missing() == 0
-                                    && recent.size() == answers.received().size()));
+            json.put("recent_logins", recentLogins(recent, answers.missing() == 0));
         }
         return Responses.ok(json);
     }

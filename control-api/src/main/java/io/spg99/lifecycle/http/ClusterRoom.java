@@ -78,7 +78,7 @@ public record ClusterRoom(
                 missing));
     }
 
-    /** Such a node has an earlier release, or is still starting. */
+    /** Such a node is still starting. */
     private static boolean isUnmeasured(ClusterNode node) {
         return node.room() == null
                 && node.roles().contains("compute")

@@ -37,7 +37,6 @@ final class CsvRoutes {
     /** PostgreSQL would cut a longer name, and so might find another table. */
     private static final int MAX_NAME_BYTES = 63;
 
-    /** It is a header, because an older node ignores unknown headers but refuses unknown parameters. */
     private static final String LABEL = "Spg99-Label";
 
     private final ApiServices services;

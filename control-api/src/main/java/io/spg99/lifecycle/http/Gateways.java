@@ -31,7 +31,7 @@ record Gateways(ActorSystem<?> system, ClusterNodes nodes) implements DatabaseCl
     /** A node in one of these states has no clients. */
     private static final Set<String> NOT_SERVING = Set.of("joining", "stopped", "down");
 
-    /** @param missing the number of Gateways that have not answered, or run a release that cannot */
+    /** @param missing the number of Gateways that have not answered */
     record Answers<T>(List<T> received, int missing) {}
 
     <T> CompletionStage<Answers<T>> ask(Function<ActorRef<T>, ClientService.Command> question, Duration limit) {

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.job.TemporaryBranches;
+import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.OwnerSessions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.sql.ReadOnlyMode;
@@ -15,8 +16,11 @@ import io.spg99.lifecycle.sql.SqlLogin;
 import io.spg99.storage.share.Shares;
 import java.net.InetAddress;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
 
 /** Runs the jobs that need a session of a tenant's user, such as schema diffs and table restores. */
@@ -50,10 +54,17 @@ final class JobServices implements OwnerSessions {
         return start(client, tenant, database, inSession(database, work));
     }
 
-    /** The same in a session that no function or view of the database can make writable. */
+    /** The same in a session that no function or view of the database can make writable. It fails with an {@link ApiError}. */
     <T> CompletableFuture<T> read(
-            Tenant tenant, String database, Optional<InetAddress> client, OwnerSessions.Work<T> work) {
-        return start(client, tenant, database, ReadOnlyMode::requestIn, inSession(database, work));
+            Found database, Optional<InetAddress> client, Duration timeLimit, OwnerSessions.Work<T> work) {
+        String databaseName = database.row().spec().name();
+        return start(client, database.tenant(), databaseName, ReadOnlyMode::requestIn, inSession(databaseName, work))
+                .orTimeout(timeLimit.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    throw failure instanceof TimeoutException
+                            ? ApiError.timeout("the database did not answer within the time limit: try again")
+                            : error(failure);
+                });
     }
 
     private static <T> TunnelWork<T> inSession(String database, OwnerSessions.Work<T> work) {

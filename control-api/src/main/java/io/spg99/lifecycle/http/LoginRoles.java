@@ -8,8 +8,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** Finds the role for a new temporary login. Only the database knows its roles, so this wakes it. */
 final class LoginRoles {
@@ -31,12 +29,9 @@ final class LoginRoles {
 
     /** Returns the OID of the role, and fails if no login could use it. */
     CompletionStage<Long> oidOf(Found database, String name, Optional<InetAddress> client) {
-        return sessions.read(database.tenant(), database.row().spec().name(), client, session -> find(session, name))
-                .orTimeout(timeLimit.toMillis(), TimeUnit.MILLISECONDS)
+        return sessions.read(database, client, timeLimit, session -> find(session, name))
                 .exceptionally(failure -> {
-                    ApiError error = failure instanceof TimeoutException
-                            ? ApiError.timeout("the database did not answer within the time limit: try again")
-                            : JobServices.error(failure);
+                    ApiError error = JobServices.error(failure);
                     throw error.withMessage("cannot look up the role: " + error.getMessage());
                 })
                 .thenApply(found -> usable(found, name));

@@ -16,8 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
@@ -112,20 +110,16 @@ final class ScheduledJobRoutes {
 
     private CompletionStage<HttpResponse> read(ApiRequest request, Reading reading) {
         return DatabaseRoutes.find(catalog, request)
-                .thenCompose(found -> sessions.read(
-                                found.tenant(), found.row().spec().name(), request.address(), session -> {
-                                    session.execute(LIMIT_LOCK_WAITS);
-                                    return reading.answer(found, session);
-                                })
-                        .orTimeout(timeLimit.toMillis(), TimeUnit.MILLISECONDS)
+                .thenCompose(found -> sessions.read(found, request.address(), timeLimit, session -> {
+                            session.execute(LIMIT_LOCK_WAITS);
+                            return reading.answer(found, session);
+                        })
                         .exceptionallyCompose(failure -> explain(found, failure)));
     }
 
     /** What keeps the jobs from starting often keeps them from being read too, so the error names it. */
     private CompletionStage<HttpResponse> explain(Found database, Throwable failure) {
-        ApiError error = failure instanceof TimeoutException
-                ? ApiError.timeout("the jobs were not read within the time limit: try again")
-                : JobServices.error(failure);
+        ApiError error = JobServices.error(failure);
         boolean enabled = JobSetting.isOn(database.row().shown().more());
         return catalog.databases()
                 .jobs()

@@ -57,7 +57,6 @@ final class SqlRoutes {
     /** Beyond the time limit: enough to learn what became of a cancelled statement, and to store the answer. */
     private static final Duration LATER = Duration.ofSeconds(30);
 
-    /** It is not a field of the body, because an older server ignores unknown fields but refuses unknown parameters. */
     private static final String ENFORCE_READ_ONLY = "enforce_read_only";
 
     private final ActorSystem<?> system;

@@ -73,13 +73,11 @@ public record MigrationPoint(Sources sources, DatabaseRow database) {
                         : Optional.empty());
     }
 
-    /** The actor of an earlier release takes a moment with a name for the present. */
     private CompletionStage<Optional<Source>> find() {
         return sources.histories()
                 .locate(database.id(), Moment.named(NAME))
                 .thenApply(reply -> reply instanceof HistoryReply.Located located
                         ? Optional.of(located.source())
-                                .filter(source -> source.pointLsn().isPresent())
                         : Optional.empty());
     }
 

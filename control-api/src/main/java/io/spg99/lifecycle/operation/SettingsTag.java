@@ -23,7 +23,7 @@ public final class SettingsTag {
                 view.minProfile().name(),
                 view.maxProfile().name(),
                 view.poolMode().word());
-        // The default leaves the tag as older nodes compute it, so that If-Match works during a rolling upgrade.
+        // The default leaves the tag as release 0.6.0 computes it, so that If-Match works during a rolling upgrade.
         Retention retention = StoredSettings.tunables(view).retention();
         if (!retention.equals(Retention.DEFAULT)) {
             hash = Objects.hash(

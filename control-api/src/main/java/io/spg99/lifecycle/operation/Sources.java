@@ -87,7 +87,6 @@ public record Sources(Catalog catalog, Histories histories) {
     public CompletionStage<Source> locate(Action action, DatabaseRow database, Moment moment, String field) {
         return Checks.requireInCatalog(action, catalog, database)
                 .thenCompose(complete -> histories.locate(database.spec().databaseId(), moment))
-                .thenApply(reply -> ignoresName(reply, moment) ? new HistoryReply.NoSuchPoint() : reply)
                 .thenCompose(reply -> switch (reply) {
                     case HistoryReply.NoSuchPoint none ->
                         refuse(database, moment, points -> noSuchPoint(database, moment, field, points.near(moment)));
@@ -102,13 +101,6 @@ public record Sources(Catalog catalog, Histories histories) {
                         refuse(database, moment, points -> unclear(conflict, points.at(moment)));
                     default -> CompletableFuture.failedStage(refusal(database, reply));
                 });
-    }
-
-    /** The actor of an earlier release takes a moment with a name for the present. */
-    private static boolean ignoresName(HistoryReply reply, Moment moment) {
-        return moment.point().isPresent()
-                && reply instanceof HistoryReply.Located located
-                && located.source().pointLsn().isEmpty();
     }
 
     /** Fails with a refusal that can name restore points. It names none if they cannot be listed. */

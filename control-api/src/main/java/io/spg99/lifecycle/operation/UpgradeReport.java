@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param postgresBuild the build that the database would run on; empty if the nodes have none
  * @param obstacles a step of the check that has failed is one too
- * @param affected the objects that the change affects. An earlier client would ask for a confirmation if they were losses
+ * @param affected the objects that the change affects. They are no losses, so they need no confirmation
  * @param trial {@code passed}, {@code failed} or {@code running}; empty if the check has made none
  * @param trialId present while the trial is running
  */

@@ -59,8 +59,6 @@ record RoleRequests(SiblingContext context) {
         String name = request.option("name").orElseThrow();
         return rows().named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
                 .orElseThrow()) {
-            // An older server would reset the role before its agent knows that the role is no longer shared.
-            case "create" -> throw exists(name, role);
             case "replace" ->
                 received(database, name, role)
                         .thenApply(shared -> SiblingAnswer.notice(

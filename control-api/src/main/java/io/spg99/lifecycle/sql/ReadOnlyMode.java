@@ -9,14 +9,12 @@ public final class ReadOnlyMode {
 
     private static final String PARAMETER = "spg99.read_only";
 
-    static final Report NOT_CONFIRMED = SqlErrors.report(
-            "0A000",
-            "the database cannot enforce read-only mode, so no statement was run: its compute node is of an older"
-                    + " release");
+    static final Report NOT_CONFIRMED =
+            SqlErrors.report("0A000", "the database cannot enforce read-only mode, so no statement was run");
 
     private ReadOnlyMode() {}
 
-    /** The mode lasts as long as the server connection, and an older Gateway does not know that it must not pool it. */
+    /** The mode lasts as long as the server connection, so the Gateway must not pool it. */
     public static SqlLogin requestIn(SqlLogin login) {
         return login.with(PARAMETER, "on").with("spg99.pool_mode", "session");
     }

@@ -26,7 +26,6 @@ public record SqlLogin(String user, String password, String database, Map<String
         return new SqlLogin(user, password, database, more);
     }
 
-    /** An older Gateway refuses this name, whereas it would pass the setting spg99.read on to the writer. */
     public SqlLogin onReplica() {
         return database.endsWith(TenantDirectory.READ_SUFFIX)
                 ? this

@@ -183,7 +183,7 @@ class ClientsTest {
                                 "it has an enabled subscription",
                                 lock,
                                 cron,
-                                "a Gateway that did not answer, or runs an older release, may have clients"),
+                                "a Gateway that did not answer may have clients"),
                         messages(Map.of("idle_timeout", "never", "subscriptions", List.of("orders")), 3)));
     }
 

@@ -144,6 +144,9 @@ final class FakeDatabases implements Databases, Histories {
         DatabaseSpec spec = spec(databaseId);
         Optional<Instant> point =
                 moment.point().filter(MigrationPoint.NAME::equals).map(name -> migrationPoints.get(databaseId));
+        if (moment.point().isPresent() && point.isEmpty()) {
+            return CompletableFuture.completedStage(new HistoryReply.NoSuchPoint());
+        }
         return CompletableFuture.completedStage(new HistoryReply.Located(
                 new Source(
                         databaseId,

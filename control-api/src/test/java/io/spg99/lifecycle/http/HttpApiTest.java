@@ -155,6 +155,11 @@ class HttpApiTest {
     }
 
     /** Path of a new tenant. */
+    private static void assertMentions(String name, Answer refusal) {
+        assertEquals(
+                "[\"" + name + "\"]", refusal.json().at("/details/mentions").toString());
+    }
+
     private static String tenant() {
         String name = "tenant" + NUMBER.incrementAndGet();
         assertEquals(201, post("/v2/tenants", "{\"name\":\"" + name + "\"}").status());
@@ -349,6 +354,7 @@ class HttpApiTest {
     void givenActiveConnections_whenDeleted_thenConflictUnlessForced() {
         String path = database(tenant(), FakeDatabases.BUSY);
         assertError(409, "Conflict", delete(path));
+        assertMentions("force=true", delete(path));
         assertError(400, "BadRequest", delete(path + "?force=yes"));
         assertEquals(202, delete(path + "?force=true").status());
     }
@@ -358,6 +364,7 @@ class HttpApiTest {
         String tenant = tenant();
         database(tenant, "app");
         assertError(409, "Conflict", delete(tenant));
+        assertMentions("cascade=true", delete(tenant));
         Answer deleted = delete(tenant + "?cascade=true");
         assertEquals(202, deleted.status());
         assertEquals("deleting", deleted.text("state"));

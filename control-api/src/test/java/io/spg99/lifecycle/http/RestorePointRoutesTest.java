@@ -49,9 +49,8 @@ class RestorePointRoutesTest {
         assertRefused(404, "no restore point", API.get(POINTS + "/v1"));
     }
 
-    /** The fake database ignores the name, as an older actor does. */
     @Test
-    void givenAnActorThatKnowsNoPoints_thenANameIsNotTakenForThePresent() {
+    void aNameOfNoPointIsRefused() {
         assertRefused(400, "has no restore point", API.send("POST", APP + "/restore", json("{'at':'v1'}")));
     }
 

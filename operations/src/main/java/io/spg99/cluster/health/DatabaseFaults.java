@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Puts the {@link DatabaseProblems} of one node into words. The faults have kinds that earlier releases know.
+ * Puts the {@link DatabaseProblems} of one node into words.
  *
  * @param systemId the ID of the system database
  */

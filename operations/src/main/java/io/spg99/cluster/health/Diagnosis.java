@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the cluster's faults and figures from what a control node knows at one moment. It has no side effects. A
- * member without a report is no fault, because nodes of older versions send none.
+ * member without a report is no fault, because it may just have joined.
  */
 final class Diagnosis {
 

@@ -33,7 +33,7 @@ public final class HealthCollector {
 
     /**
      * @param replyTo  gets an answer only if its node cannot read object storage while another node can
-     * @param starting whether some roles of the node are not running yet; an earlier release does not send it
+     * @param starting whether some roles of the node are not running yet
      */
     record Report(NodeReport report, ActorRef<HealthReporter.OthersUseObjectStorage> replyTo, boolean starting)
             implements Message, HealthMessage {}

@@ -11,7 +11,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
  * Runs on every node, and sends each report to the {@link HealthCollector}s. The next report replaces a lost one. If the
- * first check does not end, it reports that itself, because collectors take a member without a report for an older one.
+ * first check does not end, it reports that itself, because a member without a report is no fault.
  */
 public final class HealthReporter {
 

@@ -62,8 +62,7 @@ record NodeFaults(String node, HealthSettings settings) {
     }
 
     /**
-     * A disk that is nearly full already has its own fault. This one has the same kind, because a node of an earlier
-     * release cannot read a report with an unknown kind.
+     * A disk that is nearly full already has its own fault. This one has the same kind.
      *
      * @param growthBytes by how much the block caches grow if each fills its share and none borrows
      */

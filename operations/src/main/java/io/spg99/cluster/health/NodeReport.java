@@ -6,7 +6,6 @@ import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param member      Pekko's UID of the node, which changes at each start
  * @param safekeepers the names of the Safekeepers that run on the node, such as {@code sk1} or {@code g2-sk1}
  * @param faults      what is wrong by the node's own thresholds
- * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL, or has an earlier release
+ * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL
  * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
  * @param backupCopyAt when the last good copy of the bucket began that was made on this node; null if there is none
  * @param clockAheadSeconds see {@link ClusterClock#confirmedError}
- * @param bucketKeys has no keys on a plain platform, and from a node of an earlier release
+ * @param bucketKeys has no keys on a plain platform
  */
 public record NodeReport(
         String name,
@@ -44,9 +43,8 @@ public record NodeReport(
     private static final int MOST_FAULTS = 40;
 
     public NodeReport {
-        builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
+        builds = Set.copyOf(builds);
         faults = MessageBounds.first(faults, MOST_FAULTS);
-        bucketKeys = Objects.requireNonNullElse(bucketKeys, Keys.NONE);
     }
 
     /** Stands in for the result of a check that has not ended. It has no CPUs, which no measured report can have. */
@@ -69,7 +67,7 @@ public record NodeReport(
                 Keys.NONE);
     }
 
-    /** A wrong clock travels as a number, because a node of an earlier release cannot read a fault of that kind. */
+    /** A wrong clock travels as a number, as it does in the reports of release 0.6.0. */
     public List<Fault> allFaults() {
         return clockAheadSeconds == 0
                 ? faults

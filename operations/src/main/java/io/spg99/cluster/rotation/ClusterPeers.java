@@ -55,7 +55,7 @@ record ClusterPeers(ActorSystem<?> system, ClusterNodes nodes) implements Peers 
         return List.of("stopped", "unreachable", "down", "leaving").contains(node.state())
                 ? "%1$s is %2$s: start it, or remove it with 'spg99 nodes remove %1$s'"
                         .formatted(node.name(), node.state())
-                : "%s is still starting, or runs an earlier release and must be upgraded".formatted(node.name());
+                : "%s is still starting".formatted(node.name());
     }
 
     private <Q, A> A await(ClusterNode node, ActorRef<Q> actor, Function<ActorRef<A>, Q> question) throws IOException {

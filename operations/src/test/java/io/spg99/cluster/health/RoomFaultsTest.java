@@ -24,14 +24,14 @@ class RoomFaultsTest {
     private RoomFaults faults = RoomFaults.NONE;
     private Instant now = Instant.EPOCH;
 
-    private static ClusterNode older(String name, String state) {
+    private static ClusterNode unmeasured(String name, String state) {
         return clusterNode(name, name + ":17355", List.of("compute"), "1", state);
     }
 
     /** Sizes are in MB. Each node also has 50 MB of idle databases. */
     private static ClusterNode node(String name, long size, long busy, int waiting, long refused, boolean open) {
         long left = Math.max(0, size * 9 / 10 - busy);
-        return older(name, open ? "up" : "draining")
+        return unmeasured(name, open ? "up" : "draining")
                 .withRoom(new NodeRoom(size * MB, (busy + 50) * MB, 50 * MB, left * MB, waiting, refused, open));
     }
 
@@ -59,7 +59,7 @@ class RoomFaultsTest {
         ClusterNode small = node("small", 1000, 300);
         assertEquals(
                 new ClusterRoom(2, 0, 3000 * MB, 1800 * MB, 0, Survival.YES, "large", 0),
-                room(small, node("large", 2000, 600), older("lost", "down")));
+                room(small, node("large", 2000, 600), unmeasured("lost", "down")));
         assertEquals(
                 new ClusterRoom(2, 0, 3000 * MB, 1799 * MB, 0, Survival.NO, "large", MB),
                 room(small, node("large", 2000, 601)));
@@ -83,11 +83,11 @@ class RoomFaultsTest {
     }
 
     @Test
-    void aNodeOfAnEarlierReleaseMakesTheAnswerUnknownAndRaisesNoProblem() {
-        ClusterNode[] nodes = {node("db1", 1000, 900), node("db2", 1000, 900), older("db3", "up")};
+    void aNodeThatIsStartingMakesTheAnswerUnknownAndRaisesNoProblem() {
+        ClusterNode[] nodes = {node("db1", 1000, 900), node("db2", 1000, 900), unmeasured("db3", "up")};
         assertEquals(new ClusterRoom(3, 1, 2000 * MB, 0, 0, Survival.UNKNOWN, null, 0), room(nodes));
         assertEquals("[]", during(100, nodes));
-        assertEquals(Optional.empty(), ClusterRoom.of(List.of(older("db3", "up"))));
+        assertEquals(Optional.empty(), ClusterRoom.of(List.of(unmeasured("db3", "up"))));
     }
 
     @Test

@@ -27,8 +27,9 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
- * Adds the previous release to the directories of {@code FrozenDataIT}. No build runs this class. Run it once for each
- * release, with that release's newest format: {@code ./run-test Freezer -Dspg99.freeze=18}.
+ * Adds the previous release to the directories of {@link FrozenDataIT}. No build runs this class. Run it once for each
+ * release, with that release's newest format, as in {@code ./run-test Freezer -Dspg99.freeze=18}. Then add that number to
+ * {@link FrozenDataIT#formats}.
  */
 class Freezer {
 

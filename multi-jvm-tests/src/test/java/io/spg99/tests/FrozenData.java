@@ -30,6 +30,9 @@ record FrozenData(int format, Path directory, ObjectNode notes) {
 
     static final String NOTES = "notes.json";
 
+    /** Formats 2 to 17 share three base images, so their archives have those as a dictionary, as in {@code zstd -D}. */
+    private static final String BASE_IMAGES = "/formats/base-images.bin";
+
     private static final String DIGEST = """
             SELECT count(*) || ' ' || md5(string_agg(line, '' ORDER BY line COLLATE "C"))
             FROM (SELECT ledger::text FROM ledger UNION ALL SELECT account::text FROM account) AS lines (line)""";
@@ -44,8 +47,9 @@ record FrozenData(int format, Path directory, ObjectNode notes) {
 
     /** The files keep their times, because those are the ages of the objects in a local store. */
     static void extract(int format, Path directory) throws IOException {
-        try (InputStream archive = Objects.requireNonNull(FrozenData.class.getResourceAsStream(resource(format)));
-                TarArchiveInputStream tar = new TarArchiveInputStream(new ZstdInputStream(archive))) {
+        try (InputStream images = open(BASE_IMAGES);
+                ZstdInputStream archive = new ZstdInputStream(open(resource(format)));
+                TarArchiveInputStream tar = new TarArchiveInputStream(archive.setDict(images.readAllBytes()))) {
             for (TarArchiveEntry entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
                 Path path = directory.resolve(entry.getName()).normalize();
                 if (entry.isDirectory()) {
@@ -57,6 +61,10 @@ record FrozenData(int format, Path directory, ObjectNode notes) {
                 Files.setLastModifiedTime(path, entry.getLastModifiedTime());
             }
         }
+    }
+
+    private static InputStream open(String resource) {
+        return Objects.requireNonNull(FrozenData.class.getResourceAsStream(resource), resource);
     }
 
     static String resource(int format) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A data directory goes from the previous release to this build and back. {@code FrozenDataIT} opens older ones. */
+/** A data directory goes from the previous release to this build and back. {@link FrozenDataIT} opens older ones. */
 @Slow.Deployment
 class UpgradeIT {
 

@@ -217,7 +217,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
             Path aside = cached.newSpare(random);
             try {
                 new ImageBuilder(programs(image).orElse(binaries), user).buildUpgradeTarget(aside);
-                moveUnlessExists(aside, kept);
+                FileTree.moveUnlessExists(aside, kept);
             } finally {
                 FileTree.delete(aside);
             }
@@ -509,7 +509,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
             Files.write(aside.resolve("image.json"), info.toJson());
             Files.writeString(aside.resolve(BOOT), boot());
             user.ownTree(aside);
-            moveUnlessExists(aside, directory);
+            FileTree.moveUnlessExists(aside, directory);
         } finally {
             FileTree.delete(aside);
         }
@@ -591,16 +591,6 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return Programs.find(name)
                 .orElseThrow(() -> new IOException("program is missing: name=" + name))
                 .toString();
-    }
-
-    private static void moveUnlessExists(Path from, Path to) throws IOException {
-        try {
-            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        } catch (FileSystemException e) {
-            if (!Files.isDirectory(to)) {
-                throw e;
-            }
-        }
     }
 
     /** How many spare copies are ready. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -146,6 +147,17 @@ public final class FileTree {
         ByteBuffer expected = ByteBuffer.allocateDirect(BUFFER);
         ByteBuffer actual = ByteBuffer.allocateDirect(BUFFER);
         restoreDirectory(original, copy, expected, actual);
+    }
+
+    /** Renames a directory. If another process has put one there first, that one stays. */
+    public static void moveUnlessExists(Path from, Path to) throws IOException {
+        try {
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        } catch (FileSystemException e) {
+            if (!isDirectory(to)) {
+                throw e;
+            }
+        }
     }
 
     /** Renames everything in one directory into another on the same file system. */

@@ -6,12 +6,9 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.ReadOnlyFileSystemException;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
@@ -146,7 +143,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
             try {
                 source.writeTo(aside);
                 Files.setPosixFilePermissions(aside, PosixFilePermissions.fromString("rwxr-xr-x"));
-                moveUnlessExists(aside, home);
+                FileTree.moveUnlessExists(aside, home);
             } finally {
                 FileTree.delete(aside);
             }
@@ -235,17 +232,6 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
                     Files.setPosixFilePermissions(
                             path, PosixFilePermissions.fromString(executable ? "rwxr-xr-x" : "rw-r--r--"));
                 }
-            }
-        }
-    }
-
-    /** Renames a directory; one that is there already is as good. */
-    private static void moveUnlessExists(Path from, Path to) throws IOException {
-        try {
-            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        } catch (FileSystemException e) {
-            if (!Files.isDirectory(to, LinkOption.NOFOLLOW_LINKS)) {
-                throw e;
             }
         }
     }

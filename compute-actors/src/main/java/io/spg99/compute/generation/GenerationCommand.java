@@ -85,14 +85,14 @@ public sealed interface GenerationCommand extends ComputeMessage {
     record LastUsed(Optional<Instant> when) implements GenerationCommand {}
 
     /**
-     * Prove that the writer could commit. It needs format 14. Answer: {@link GenerationEvent.Probed} when the probe has
+     * Prove that the writer could commit. Answer: {@link GenerationEvent.Probed} when the probe has
      * passed, and at once if an earlier probe is still running.
      */
     enum Probe implements GenerationCommand {
         INSTANCE
     }
 
-    /** A customer waits for a start that may have begun as a background wake. It needs format 14. No answer. */
+    /** A customer waits for a start that may have begun as a background wake. No answer. */
     enum CustomerWaits implements GenerationCommand {
         INSTANCE
     }

@@ -20,6 +20,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Slow;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
@@ -274,6 +275,7 @@ class EveryRequestIsAnsweredTest {
                 Map.entry(PointRequest.class, new PointRequest.Create("before", Samples.SOURCE, Optional.empty())),
                 Map.entry(Copy.class, new Copy(Samples.SOURCE, false)),
                 Map.entry(GroupMove.class, new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), false)),
+                Map.entry(TimelineId.class, new TimelineId("b".repeat(32))),
                 Map.entry(Optional.class, Optional.empty()),
                 Map.entry(List.class, List.of()),
                 Map.entry(String.class, "app"),

@@ -150,9 +150,7 @@ class StorageProgressTest {
         world.report(load(2, Duration.ZERO, 0, 0, 0, true, Optional.of(Duration.ofSeconds(40))));
 
         assertEquals(views, world.catalog.views.size());
-        assertEquals(
-                Optional.of(end),
-                world.pageserver.expectMessageClass(Advance.class).snapshot());
+        assertEquals(end, world.pageserver.expectMessageClass(Advance.class).snapshot());
         GenerationCommand progress =
                 new GenerationCommand.SnapshotPublished(end, Optional.of(ReplayCost.ASSUMED), plan);
         world.generation.fishForMessage(

@@ -22,8 +22,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
 
 /** The JDK's HTTP clients of this process, and waits for their responses. They follow no redirect and repeat no change. */
 final class Http {
@@ -42,13 +40,8 @@ final class Http {
 
     static HttpClient client(Server server) {
         if (server.url().startsWith("http:")) {
-            // The default context would read all of the system's CAs, which makes a short command half as long again.
             return CLIENTS.computeIfAbsent(
-                    "plain",
-                    _ -> builder(CONNECT)
-                            .sslContext(new SSLContext(null, null, "none") {})
-                            .sslParameters(new SSLParameters(new String[0], new String[0]))
-                            .build());
+                    "plain", _ -> builder(CONNECT).sslContext(NoTls.context()).build());
         }
         // An agent's MCP server may outlive a rotation of the CA.
         String trust =
@@ -63,6 +56,8 @@ final class Http {
     static HttpClient.Builder builder(Duration connectLimit) {
         // The JDK's second attempt to connect would hide why the first one has failed.
         System.setProperty("jdk.httpclient.disableRetryConnect", "true");
+        // A change fails if it is sent just as a server or a proxy drops the idle connection.
+        System.setProperty("jdk.httpclient.keepalive.timeout", "5");
         return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectLimit);
     }
 

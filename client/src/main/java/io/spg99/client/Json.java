@@ -15,7 +15,6 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.Collections;
@@ -204,7 +203,7 @@ record Json(JsonNode node) {
         try {
             return printable(writer.writeValueAsString(node));
         } catch (JsonProcessingException e) {
-            throw new UncheckedIOException(e);
+            throw Failure.failed("a value cannot be written as JSON: " + e.getOriginalMessage());
         }
     }
 

@@ -70,6 +70,8 @@ public final class Training {
                     nowhere,
                     Optional.ofNullable(System.console()));
             for (int round = 0; round < ROUNDS; round++) {
+                // Most calls read a profile or dev.json, for which this run has variables.
+                TextInput.decode(ANSWER.getBytes(StandardCharsets.UTF_8));
                 CALLS.forEach(words -> Main.run(words, caller));
             }
             Http.shutDown();

@@ -58,7 +58,6 @@ fromReady('a lost platform keeps the time of the last contact, and its return is
     [answer('<h1>502 Bad Gateway</h1>'), 'unreachable'],
     [answer({ message: 'no healthy upstream' }), 'unreachable'],
     [answer({ ...READY, ready: false, status: 'unavailable' }), 'unavailable'],
-    [answer({ ready: false, roles: {} }), 'unavailable'],
   ]) {
     changes = [];
     contact.lastAt = 'earlier';

@@ -70,7 +70,7 @@ final class FollowCommands {
                 .text(
                         ("%1$s is following its source. Lag: %2$s. To move, stop the application and run"
                                         + " 'spg99 db cutover %1$s'.")
-                                .formatted(call.database(), Sizes.format(lag)),
+                                .formatted(call.database(), Sizes.format((double) lag)),
                         Json.object().with("status", Target.FOLLOWING).with("lag_bytes", lag));
     }
 

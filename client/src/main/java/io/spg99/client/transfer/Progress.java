@@ -98,11 +98,11 @@ public final class Progress {
         }
         double rate = done * 1000.0 / Math.max(1, elapsed.toMillis());
         return done >= total
-                ? "%s, %s/s".formatted(Sizes.format(done), Sizes.format(rate))
+                ? "%s, %s/s".formatted(Sizes.format((double) done), Sizes.format(rate))
                 : "%s of about %s, %s/s, about %s left"
                         .formatted(
-                                Sizes.format(done),
-                                Sizes.format(total),
+                                Sizes.format((double) done),
+                                Sizes.format((double) total),
                                 Sizes.format(rate),
                                 time(Duration.ofSeconds((long) Math.ceil((total - done) / rate))));
     }

@@ -192,6 +192,7 @@ class PostgresProcessTest {
             if (entry.contains("xz")
                     || entry.contains("slf4j-api")
                     || entry.contains("commons-compress")
+                    || entry.contains("/base/")
                     || entry.contains("postgres-runtime")) {
                 Path copy = classes.resolve(Integer.toString(reachable.size()));
                 copyTree(Path.of(entry), copy);

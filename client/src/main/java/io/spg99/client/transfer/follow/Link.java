@@ -201,7 +201,8 @@ final class Link implements AutoCloseable {
                 } else {
                     requireSameSchema();
                 }
-                progress.say("Lag: " + Sizes.format(slot.lag()) + (slot.sender() == 0 ? " (not connected)" : ""));
+                progress.say(
+                        "Lag: " + Sizes.format((double) slot.lag()) + (slot.sender() == 0 ? " (not connected)" : ""));
                 reported = slot;
                 report = Deadline.after(REPORT_INTERVAL);
                 pause = LONG_PAUSE;
@@ -215,7 +216,7 @@ final class Link implements AutoCloseable {
             }
             if (deadline.hasPassed()) {
                 throw new TimedOut("%s has not caught up in time. Its lag is %s, and it goes on following"
-                        .formatted(database, Sizes.format(slot.lag())));
+                        .formatted(database, Sizes.format((double) slot.lag())));
             }
             LockSupport.parkNanos(pause.toNanos());
         }

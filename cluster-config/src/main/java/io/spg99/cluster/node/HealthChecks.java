@@ -78,7 +78,7 @@ final class HealthChecks {
         this.settings = node.settings();
         this.discovery = discovery;
         this.safekeepers = safekeepers;
-        this.groups = new SafekeeperGroups(node.system(), discovery);
+        this.groups = new SafekeeperGroups(discovery);
         this.drain = drain;
         this.cluster = settings.has(Role.CONTROL)
                 ? Optional.of(new ClusterHealth(

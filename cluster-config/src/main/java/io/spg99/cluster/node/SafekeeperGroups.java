@@ -12,18 +12,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Tells the API and health what this node knows of the Safekeeper groups. Any thread may call it. */
 final class SafekeeperGroups implements GroupWatch {
 
-    private final ActorSystem<?> system;
     private final StorageDiscovery discovery;
 
     private volatile Set<SafekeeperGroup> expected = Set.of();
 
-    SafekeeperGroups(ActorSystem<?> system, StorageDiscovery discovery) {
-        this.system = system;
+    SafekeeperGroups(StorageDiscovery discovery) {
         this.discovery = discovery;
     }
 

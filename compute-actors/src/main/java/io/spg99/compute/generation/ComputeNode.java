@@ -161,7 +161,7 @@ public class ComputeNode implements AutoCloseable {
     }
 
     /**
-     * Like {@link #warmUp}, but waits until the spare server has read its configuration and loaded its libraries.
+     * Starts a spare server, and waits until it has read its configuration and loaded its libraries.
      *
      * @throws IOException with PostgreSQL's reason, if it cannot
      */
@@ -169,7 +169,7 @@ public class ComputeNode implements AutoCloseable {
         provisioner.spares().makeNow(image);
     }
 
-    /** Like {@link #warmUp}. The result fails with PostgreSQL's reason if the server does not start. */
+    /** Starts a spare server. The result fails with PostgreSQL's reason if the server does not start. */
     public CompletableFuture<?> tryServer(String image) {
         return provisioner.spares().makeSoon(image);
     }

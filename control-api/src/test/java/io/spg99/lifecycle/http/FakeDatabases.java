@@ -172,7 +172,7 @@ final class FakeDatabases implements Databases, Histories {
     @Override
     public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
         return points.isEmpty() && request instanceof PointRequest.Create
-                ? Histories.super.points(databaseId, request)
+                ? CompletableFuture.completedStage(new HistoryReply.Conflict("this platform keeps no restore points"))
                 : CompletableFuture.completedStage(new HistoryReply.Points(points));
     }
 

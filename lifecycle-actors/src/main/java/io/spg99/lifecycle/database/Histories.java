@@ -41,18 +41,14 @@ public interface Histories {
      * Answers with the restore points that the request concerns. It does not wake the database. A creation is answered
      * when the point is ready or, if that takes long, with a point that is still being created.
      */
-    default CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
-        return CompletableFuture.completedStage(new HistoryReply.Conflict("this platform keeps no restore points"));
-    }
+    CompletionStage<HistoryReply> points(String databaseId, PointRequest request);
 
     /**
      * Answers at once how the trial of a check stands.
      *
      * @param build if present, and if no trial has this ID, the database begins to try a move of its archive to it
      */
-    default CompletionStage<HistoryReply> trial(String databaseId, String trialId, Optional<String> build) {
-        return CompletableFuture.completedStage(new HistoryReply.Conflict("this platform makes no trials"));
-    }
+    CompletionStage<HistoryReply> trial(String databaseId, String trialId, Optional<String> build);
 
     /**
      * Cancels a long operation of the database's actor. One that runs and cannot be cancelled is a conflict. Otherwise

@@ -133,7 +133,7 @@ public record Deletions(
                 : delete(database, request.dropped(), replyTo);
     }
 
-    private Duration period(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
+    private Duration period(boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
         return dropped || replyTo.isEmpty() ? policy().shortPeriod() : policy().period();
     }
 
@@ -141,7 +141,7 @@ public record Deletions(
     private Step.Go delete(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
         return answered(
                 policy().periodOf(database).isPositive()
-                        ? hide(database, period(database, dropped, replyTo), reason(replyTo))
+                        ? hide(database, period(dropped, replyTo), reason(replyTo))
                         : removal.begin(reason(replyTo)),
                 replyTo);
     }

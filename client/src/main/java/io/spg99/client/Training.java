@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +24,6 @@ import java.util.Optional;
  * running.
  */
 public final class Training {
-
-    private static final int ROUNDS = 3;
 
     /** A list, a tenant, a database, health: whatever was asked for. */
     private static final String ANSWER = """
@@ -51,27 +50,31 @@ public final class Training {
 
     private Training() {}
 
+    /** @param arguments a directory for its files, which the caller deletes */
     public static void main(String[] arguments) throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofPlatform().daemon().start(() -> serve(server));
             HttpsProxy.allowPasswords();
             PrintStream nowhere = new CheckedOutput(OutputStream.nullOutputStream(), StandardCharsets.UTF_8);
-            Caller caller = new Caller(
-                    Map.of(
-                            "SPG99_URL",
-                            "http://127.0.0.1:" + server.getLocalPort(),
-                            "SPG99_TOKEN",
-                            "training",
-                            "PATH",
-                            System.getenv().getOrDefault("PATH", "")),
-                    Path.of(""),
-                    new ByteArrayInputStream(new byte[0]),
-                    nowhere,
-                    nowhere,
-                    Optional.ofNullable(System.console()));
-            for (int round = 0; round < ROUNDS; round++) {
-                // Most calls read a profile or dev.json, for which this run has variables.
-                TextInput.decode(ANSWER.getBytes(StandardCharsets.UTF_8));
+            String url = "http://127.0.0.1:" + server.getLocalPort();
+            String path = System.getenv().getOrDefault("PATH", "");
+            Path directory = Path.of(arguments[0]);
+            Files.writeString(
+                    Files.createDirectories(directory.resolve(".spg99")).resolve("dev.json"),
+                    Json.object()
+                            .with("api_url", url)
+                            .with("api_key", "training")
+                            .line());
+            // A command finds its server in a file or in the environment.
+            for (Map<String, String> environment :
+                    List.of(Map.of("PATH", path), Map.of("PATH", path, "SPG99_URL", url, "SPG99_TOKEN", "training"))) {
+                Caller caller = new Caller(
+                        environment,
+                        directory,
+                        new ByteArrayInputStream(new byte[0]),
+                        nowhere,
+                        nowhere,
+                        Optional.ofNullable(System.console()));
                 CALLS.forEach(words -> Main.run(words, caller));
             }
             Http.shutDown();

@@ -1,10 +1,12 @@
 package io.spg99.client;
 
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
 import com.fasterxml.jackson.core.util.Separators;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -15,6 +17,7 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.Collections;
@@ -37,17 +40,38 @@ record Json(JsonNode node) {
     /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f\\u2028-\\u202e\\u2066-\\u2069]");
 
+    /** A number with more zeros keeps its exponent, because 1E+999999999 would take a gigabyte. */
+    private static final int MOST_ZEROS = 9999;
+
     /** A class of its own, so that help and completion start without the mapper. */
     private static final class Jackson {
 
         /** A number keeps its digits: 0.10 stays 0.10. */
-        static final ObjectMapper MAPPER = JsonMapper.builder()
+        static final ObjectMapper MAPPER = JsonMapper.builder(new JsonFactoryBuilder()
+                        .addDecorator((_, generator) -> new PlainNumbers(generator))
+                        .build())
                 .disable(MapperFeature.USE_ANNOTATIONS)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                 .enable(JsonNodeFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                 .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
-                .enable(StreamWriteFeature.WRITE_BIGDECIMAL_AS_PLAIN)
                 .build();
+    }
+
+    /** Jackson's own option for this fails on a number that is too long without its exponent. */
+    private static final class PlainNumbers extends JsonGeneratorDelegate {
+
+        PlainNumbers(JsonGenerator generator) {
+            super(generator);
+        }
+
+        @Override
+        public void writeNumber(BigDecimal number) throws IOException {
+            writeNumber(digits(number));
+        }
+    }
+
+    private static String digits(BigDecimal number) {
+        return Math.abs((long) number.scale()) > MOST_ZEROS ? number.toString() : number.toPlainString();
     }
 
     /** Any other value than a number or a truth value becomes its text. */
@@ -178,7 +202,7 @@ record Json(JsonNode node) {
             case ARRAY -> String.join(", ", items().stream().map(Json::text).toList());
             case OBJECT -> line();
             case NULL -> "";
-            default -> node.isBigDecimal() ? node.decimalValue().toPlainString() : node.asText();
+            default -> node.isBigDecimal() ? digits(node.decimalValue()) : node.asText();
         };
     }
 

@@ -50,6 +50,15 @@ class JsonTest {
         assertEquals("0.00000001", Json.parse("0.00000001").text());
     }
 
+    /** A column of type json can have such a number, and {@code each} prints it. */
+    @ParameterizedTest
+    @ValueSource(strings = {"1E+10000", "-2.5E-10000", "1E+999999999"})
+    void aNumberWithThousandsOfZerosKeepsItsExponent(String number) {
+        assertEquals("[" + number + "]", Json.parse("[" + number + "]").line());
+        assertEquals("[\n  " + number + "\n]", Json.parse("[" + number + "]").pretty());
+        assertEquals(number, Json.parse(number).text());
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"{\"api_key\": secret}", "{} secret", "{} \"secret\""})
     void anErrorHasThePlaceButNotTheText(String text) {

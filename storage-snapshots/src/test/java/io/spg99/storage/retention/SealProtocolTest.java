@@ -254,9 +254,9 @@ class SealProtocolTest {
     void givenADeletedSource_whenSealed_thenTheRefusalSaysSo() throws Exception {
         collector.delete(SOURCE.timeline());
 
-        assertTrue(assertThrows(SealRefusedException.class, () -> seal((start, wal) -> fail("replayed")))
-                .getMessage()
-                .startsWith("the source database was deleted"));
+        SealRefusedException refusal =
+                assertThrows(SealRefusedException.class, () -> seal((start, wal) -> fail("replayed")));
+        assertTrue(String.valueOf(refusal.getMessage()).startsWith("the source database was deleted"));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
@@ -65,6 +66,12 @@ final class ClientInitializer extends ChannelInitializer<Channel> {
             return first == 'P' || first == '\r';
         }
 
+        static ChannelHandler decoder(ByteBuf in) {
+            return in.getByte(in.readerIndex()) == 'P'
+                    ? new ProxyLineDecoder()
+                    : new HAProxyMessageDecoder(MAX_EXTENSION_BYTES);
+        }
+
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, HAProxyMessage header) {
             if (WITH_CLIENT.contains(header.proxiedProtocol())) {
@@ -100,11 +107,7 @@ final class ClientInitializer extends ChannelInitializer<Channel> {
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             ByteBuf in = (ByteBuf) message;
             if (mayHaveHeader && Proxied.beginsHeader(in)) {
-                ctx.pipeline()
-                        .addLast(
-                                new HAProxyMessageDecoder(Proxied.MAX_EXTENSION_BYTES),
-                                new Proxied(connection),
-                                new FirstByte(connection, false));
+                ctx.pipeline().addLast(Proxied.decoder(in), new Proxied(connection), new FirstByte(connection, false));
             } else {
                 boolean direct = connection.hasPlace() && StartupDecoder.isTls(in);
                 if (direct) {

@@ -75,6 +75,8 @@ class ClientAddressesTest {
                     binary("2001:db8::7", 4057),
                     text("PROXY TCP4 192.0.2.7 10.0.0.1 4000 5432"),
                     text("PROXY TCP6 2001:db8::7 ::1 4000 5432"),
+                    text("PROXY TCP4 192.0.2.7 10.0.0.1 0 5432"),
+                    text("PROXY TCP6 2001:db8::7 10.0.0.1 4000 5432"),
                     text("PROXY TCP6 ::ffff:192.0.2.7 ::1 4000 5432"))) {
                 assertTrue(logIn(gateway, header).startsWith("R"));
             }

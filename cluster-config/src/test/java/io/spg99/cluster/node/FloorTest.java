@@ -8,6 +8,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.spg99.cluster.input.UserError;
+import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 @Slow.Cluster
+@Ci
 class FloorTest {
 
     private static final String HOST = "127.0.0.1";

@@ -453,9 +453,8 @@ class SealerTest {
         for (Cut cut : List.of(at(archived.plus(8)), at(parent.base.start()))) {
             SealRequest request = branch(parent.base, cut);
 
-            assertFalse(assertThrows(SealRefusedException.class, () -> sealer.seal(request))
-                    .getMessage()
-                    .contains("was deleted"));
+            SealRefusedException refusal = assertThrows(SealRefusedException.class, () -> sealer.seal(request));
+            assertFalse(String.valueOf(refusal.getMessage()).contains("was deleted"));
 
             assertEquals(List.of(), timelines.objects.list("timelines/" + request.timeline() + "/"));
         }

@@ -42,9 +42,9 @@ final class Refusals {
             "search",
             List.of("--grep"));
 
-    /** The words for fields for which the command has no option. */
+    /** The words for fields and values for which the command has no option. */
     private static final Map<String, String> WITHOUT_OPTION =
-            Map.of("name", "the name", "profile", "the size", "force", "'spg99 db delete --force'");
+            Map.of("name", "the name", "profile", "the size", "force", "'spg99 db delete --force'", "null", "never");
 
     private Refusals() {}
 

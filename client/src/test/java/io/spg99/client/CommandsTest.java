@@ -254,6 +254,7 @@ class CommandsTest {
             rotate that with POST /v2/tenants/a/credentials/rotate | rotate that with 'spg99 tenant rotate a'
             queries a/b | /v2/tenants/a/dbs/b/queries | 400 | {'field': 'since', 'mentions': ['until']} | \
             query parameter "since" must be before "until" | --since must be before --until
+            db show a/b | /v2/tenants/a/dbs/b | 409 | {'mentions': ['null']} | or null for no expiry | or never for no expiry
             tenant list | /v2/tenants | 409 | {'mentions': ['POST /v2/later']} | POST /v2/later helps | POST /v2/later helps
             db show a/b | /v2/tenants/a/dbs/b | 409 | {} | "max_profile" is protected | "max_profile" is protected
             """)

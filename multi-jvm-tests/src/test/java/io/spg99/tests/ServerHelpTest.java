@@ -178,6 +178,7 @@ class ServerHelpTest {
             help bench cold            | cold-start
             join --conf                | --config
             backup copy --he           | --help
+            dev --trai                 | ''
             'config check '            | ''
             'dev --data '              | ''
             """)

@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** Tab completion after a command of the server program. The shell's script comes from the client. */
 final class Completion {
@@ -31,6 +32,14 @@ final class Completion {
         String[] words = before.stream().filter(word -> !word.equals("=")).toArray(String[]::new);
         List<CharSequence> found = new ArrayList<>();
         AutoComplete.complete(commands.getCommandSpec(), words, words.length, 0, 0, found);
+        // Picocli also offers the options that the help leaves out.
+        CommandLine command = commands;
+        for (String word : words) {
+            command = command.getSubcommands().getOrDefault(word, command);
+        }
+        command.getCommandSpec().options().stream()
+                .filter(OptionSpec::hidden)
+                .forEach(option -> found.removeAll(List.of(option.names())));
         // Options wait for their dash, so that the shell offers files where there is no other word.
         return found.stream()
                 .map(CharSequence::toString)

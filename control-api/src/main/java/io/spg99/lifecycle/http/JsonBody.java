@@ -234,10 +234,14 @@ final class JsonBody {
 
     /** Reads a time in the future, or a duration from now. */
     Optional<Instant> expiry(String field) {
-        return future(
-                field,
-                "must be a time in the future, with a zone like 2099-12-31T09:00:00Z,"
-                        + " a duration like \"24h\" or \"in 2 days\", or null for no expiry");
+        try {
+            return future(
+                    field,
+                    "must be a time in the future, with a zone like 2099-12-31T09:00:00Z,"
+                            + " a duration like \"24h\" or \"in 2 days\", or null for no expiry");
+        } catch (ApiError e) {
+            throw e.mentioning("null");
+        }
     }
 
     Optional<Instant> future(String field, String rule) {

@@ -56,7 +56,7 @@ class ReleaseScriptTest {
 
     @Test
     void anUnknownStepIsRefused() throws Exception {
-        assertTrue(run(2, "project/.ci/release fault").contains("The steps are:"));
+        assertTrue(run(2, "project/.ci/release fault").contains("no option named fault."));
     }
 
     private int runs() throws IOException {

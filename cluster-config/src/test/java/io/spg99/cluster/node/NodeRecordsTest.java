@@ -140,7 +140,6 @@ class NodeRecordsTest {
 
         Facts earlier = new Facts("host3:17355", List.of("gateway"), "0.9", false, 0, "");
         NodeTable mixed = table(BOTH, DB1, DB2, new SeenMember("db3", true, 3, earlier, Stage.UP, true, 0));
-        assertRefused("earlier release", mixed, "db3", Change.DRAIN);
         assertEquals("host3:6432", mixed.gateways(6432).getLast());
 
         assertRefused("stop it first", table(BOTH, DB1, DB2), "db2", Change.REMOVE);

@@ -37,12 +37,14 @@ final class Completion {
         for (String word : words) {
             command = command.getSubcommands().getOrDefault(word, command);
         }
-        command.getCommandSpec().options().stream()
+        List<String> hidden = command.getCommandSpec().options().stream()
                 .filter(OptionSpec::hidden)
-                .forEach(option -> found.removeAll(List.of(option.names())));
+                .flatMap(option -> Stream.of(option.names()))
+                .toList();
         // Options wait for their dash, so that the shell offers files where there is no other word.
         return found.stream()
                 .map(CharSequence::toString)
+                .filter(word -> !hidden.contains(word))
                 .filter(word -> word.startsWith("-") == prefix.startsWith("-"))
                 .map(word -> word.startsWith("-") ? word : word.toLowerCase(Locale.ROOT))
                 .filter(word -> word.startsWith(prefix))

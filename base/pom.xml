@@ -9,12 +9,18 @@
     <version>0.7.0</version>
   </parent>
   <artifactId>base</artifactId>
-  <description>Small helpers for files, time and text, which every module may use</description>
+  <description>Small helpers for files, time, text and actors, which every module may use</description>
 
   <dependencies>
     <dependency>
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-actor-typed_${scala.binary}</artifactId>
+      <!-- Only the modules with actors need it, and they name it themselves. -->
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>

@@ -1,5 +1,7 @@
 package io.spg99.cluster.downing;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -10,7 +12,6 @@ import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
@@ -81,12 +82,12 @@ public final class MemberStandings {
             return Behaviors.withTimers(
                     timers -> Behaviors.receiveMessage(message -> standings.onMessage(message, timers)));
         });
-        system.systemActorOf(behavior, "member-standings", Props.empty());
+        Supervisor.of(system).spawn(behavior, "member-standings", OnFailure.RESTART);
     }
 
     /** Tells all members that the roles of this node are running. */
     public static void announceStarted(ActorSystem<?> system) {
-        ActorRef<Object> mark = system.systemActorOf(Behaviors.ignore(), "started", Props.empty());
+        ActorRef<Object> mark = Supervisor.of(system).spawn(Behaviors.ignore(), "started", OnFailure.RESTART);
         system.receptionist().tell(Receptionist.register(STARTED, mark));
     }
 

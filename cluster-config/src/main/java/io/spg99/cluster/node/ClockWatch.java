@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.storage.time.ClockJumps;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
@@ -16,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -110,7 +111,7 @@ final class ClockWatch {
         org.apache.pekko.cluster.Cluster.get(system).registerOnMemberUp(() -> {
             var _ = compared.completeOnTimeout(null, startLimit.toMillis(), TimeUnit.MILLISECONDS);
         });
-        system.systemActorOf(watch, NAME, Props.empty());
+        Supervisor.of(system).spawn(watch, NAME, OnFailure.RESTART);
         return compared;
     }
 

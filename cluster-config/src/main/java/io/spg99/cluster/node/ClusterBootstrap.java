@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.node.Beginning.Answer;
 import io.spg99.cluster.node.Beginning.Question;
@@ -24,7 +26,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -114,7 +115,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         Set<String> known = Files.exists(file) ? new HashSet<>(Files.readAllLines(file)) : new HashSet<>();
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(
                 timers -> new ClusterBootstrap(context, timers, settings, file, known, removed, blocking)));
-        system.systemActorOf(behavior, NAME, Props.empty());
+        Supervisor.of(system).spawn(behavior, NAME, OnFailure.RESTART);
     }
 
     private ClusterBootstrap(

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.TimelineDeletion;
@@ -111,7 +112,7 @@ final class ComputeRole {
         this.gaps = gaps;
         this.histories =
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
-        node.spawn(histories.follow(), "history-directory");
+        node.spawn(histories.follow(), "history-directory", OnFailure.RESTART);
         this.systemTimeline = node.systemTimeline();
         this.lags = new StorageLags(
                 ClusterClock.CLOCK,
@@ -164,7 +165,7 @@ final class ComputeRole {
         routine = catalog.metrics()::onlyBatchesSince;
         SharedRoles roles = storage.compute().orElseThrow().roles();
         roles.use(new CatalogRoles(catalog, RoleListener.all(node.system())));
-        node.spawn(RoleListener.create(roles), "role-listener");
+        node.spawn(RoleListener.create(roles), "role-listener", OnFailure.RESTART);
         node.repeat(
                 EndedLogins.INTERVAL,
                 storage.compute().orElseThrow().endedLogins(catalog.directory()::validLogins)::check);
@@ -206,8 +207,8 @@ final class ComputeRole {
                 moves.states(),
                 writer -> moves.placement().addressOf(writer.databaseId(), writer.generation()),
                 address -> Zones.ofMember(Cluster.get(node.system()), address));
-        node.spawn(ReplicaHost.create(storage.compute().orElseThrow()), "replica-host");
-        node.spawn(placement.follow(), "replica-placement");
+        node.spawn(ReplicaHost.create(storage.compute().orElseThrow()), "replica-host", OnFailure.END_NODE);
+        node.spawn(placement.follow(), "replica-placement", OnFailure.RESTART);
         return ReplicaServices.from(
                 node.config(), placement, new ReplicaMetrics(node.resources().meters()));
     }

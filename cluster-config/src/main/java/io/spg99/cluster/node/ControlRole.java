@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.adoption.TimelineSearch;
 import io.spg99.cluster.kubernetes.KubernetesApi;
 import io.spg99.cluster.kubernetes.PodTokens;
@@ -170,15 +171,16 @@ final class ControlRole {
         JobWaker jobs = new JobWaker(catalog, databases, system, ClusterClock.CLOCK);
         jobs.metric().register(node.resources().meters());
         jobs.keepRunning();
-        node.spawn(PatchGate.create(), "patch-gate");
-        node.spawn(GroupDrainer.create(catalog, databases, health.groups()), "group-drainer");
+        node.spawn(PatchGate.create(), "patch-gate", OnFailure.RESTART);
+        node.spawn(GroupDrainer.create(catalog, databases, health.groups()), "group-drainer", OnFailure.RESTART);
         SqlRunner sql = new SqlRunner(
                 system, SqlSettings.from(system.settings().config()), services.gatewayAddress(), services::currentCa);
         SubscriptionProbe probe =
                 new SubscriptionProbe(catalog, sql, settings.secrets().apiMark());
         node.spawn(
                 FollowWatch.create(new FollowWatch.Ports(catalog.imports(), probe, health::onStalledImports)),
-                "follow-watch");
+                "follow-watch",
+                OnFailure.RESTART);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.ComputeGeneration;
@@ -69,8 +70,8 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 .anyMatch(node.settings().member().roles()::contains)) {
             compute.cpu().alsoGiveWayTo(states::peersHaveLightUse);
         }
-        this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
-        node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
+        this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host", OnFailure.END_NODE);
+        node.spawn(placement.follow(Optional.of(host.narrow())), "placement", OnFailure.RESTART);
     }
 
     static boolean hasRole(Cluster cluster, Address node, String role) {
@@ -97,8 +98,8 @@ final class DatabaseMoves implements GenerationHost.Listener {
 
     /** Must precede {@link #set} and {@link #awaitEnd}. */
     synchronized void start(NodeContext node, ShardedDatabases databases) {
-        ActorRef<Evacuation.Message> evacuation =
-                node.spawn(Evacuation.create(node.settings().name(), host, databases, states), "evacuation");
+        ActorRef<Evacuation.Message> evacuation = node.spawn(
+                Evacuation.create(node.settings().name(), host, databases, states), "evacuation", OnFailure.END_NODE);
         evacuation.tell(new Evacuation.Hosting(hosted));
         started = Optional.of(new Started(databases, evacuation));
     }

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.input.UserError;
 import io.spg99.lifecycle.catalog.Format;
 import java.time.Duration;
@@ -12,7 +14,6 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -77,10 +78,12 @@ final class Floor {
      */
     static Floor follow(ActorSystem<?> system, boolean opensCatalog, Consumer<String> operator) {
         Floor floor = new Floor(Cluster.get(system), opensCatalog, operator);
-        system.systemActorOf(
-                Behaviors.<Message>setup(context -> Behaviors.withTimers(timers -> floor.watch(context, timers))),
-                "floor",
-                Props.empty());
+        Supervisor.of(system)
+                .spawn(
+                        Behaviors.<Message>setup(
+                                context -> Behaviors.withTimers(timers -> floor.watch(context, timers))),
+                        "floor",
+                        OnFailure.RESTART);
         return floor;
     }
 

@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
@@ -28,7 +30,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,9 +110,10 @@ final class GenerationPart implements PartNode.Part {
     @Override
     public Behavior<?> begin() {
         return Behaviors.<GenerationHost.Begin>setup(context -> {
-            context.getSystem().systemActorOf(pageservers.follow(), "pageserver-directory", Props.empty());
+            Supervisor.of(context.getSystem()).spawn(pageservers.follow(), "pageserver-directory", OnFailure.RESTART);
             pages.follower()
-                    .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
+                    .ifPresent(actor ->
+                            Supervisor.of(context.getSystem()).spawn(actor, "page-services", OnFailure.RESTART));
             SourcePolicies.of(context.getSystem()).forEach(compute::allowSources);
             compute.reachSiblingsThrough(new SiblingClient(context.getSystem()));
             context.spawn(ReplicaHost.create(compute), "replica-host");

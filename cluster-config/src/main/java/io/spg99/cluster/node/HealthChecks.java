@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.health.Certificates;
 import io.spg99.cluster.health.ClusterHealth;
 import io.spg99.cluster.health.ClusterView;
@@ -93,7 +94,8 @@ final class HealthChecks {
         cluster.ifPresent(result -> node.spawn(
                 HealthCollector.create(new HealthCollector.Ports(
                         () -> view(nodes), result, limits.safekeeperLagBytes(), ClusterClock.CLOCK)),
-                "health-collector"));
+                "health-collector",
+                OnFailure.RESTART));
         SelfCheck.Subject subject = subject(limits);
         StartFileWatch files =
                 new StartFileWatch(settings.name(), new NeededFiles(settings, node.config()).all(certificateNames()));
@@ -104,8 +106,10 @@ final class HealthChecks {
                 () -> noticedFaults(files),
                 node.resources()::largestOnDisk);
         cluster.ifPresent(result -> check.noteSavedKeys(result::savedBucketKeys));
-        ActorRef<HealthReporter.Message> reporter =
-                node.spawn(HealthReporter.create(check::othersUseObjectStorage, () -> !started), "health-reporter");
+        ActorRef<HealthReporter.Message> reporter = node.spawn(
+                HealthReporter.create(check::othersUseObjectStorage, () -> !started),
+                "health-reporter",
+                OnFailure.RESTART);
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
         check.start(
                 result -> {

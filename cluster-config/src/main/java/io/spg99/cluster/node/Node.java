@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.downing.MemberStandings;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
@@ -161,6 +163,9 @@ public final class Node {
             if (floor.passed().isCompletedExceptionally()) {
                 throw new CompletionException(floor.passed().exceptionNow());
             }
+            Supervisor.of(system).failure().ifPresent(failure -> {
+                throw new CompletionException(new IOException(failure, e));
+            });
             throw e instanceof CompletionException completion ? completion : new CompletionException(e);
         }
     }
@@ -222,15 +227,17 @@ public final class Node {
                     .storage()
                     .pageServices()
                     .follower()
-                    .ifPresent(actor -> context.spawn(actor, "page-services"));
+                    .ifPresent(actor -> context.spawn(actor, "page-services", OnFailure.RESTART));
         }
         Optional<ComputeRole> compute = settings.has(Role.COMPUTE)
                 ? Optional.of(ComputeRole.start(context, discovery, gaps))
                 : Optional.empty();
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             context.spawn(
-                    StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
-            context.spawn(BuildReporter.create(context), "build-reporter");
+                    StorageReporter.create(settings.name(), context.resources().meters()),
+                    "storage-reporter",
+                    OnFailure.RESTART);
+            context.spawn(BuildReporter.create(context), "build-reporter", OnFailure.RESTART);
         }
         if (settings.has(Role.COMPUTE)
                 && (!tls || ObjectStorage.bucket(context.config()).isPresent())) {
@@ -250,7 +257,7 @@ public final class Node {
 
         Optional<GatewaySettings> gatewaySettings =
                 settings.has(Role.GATEWAY) ? Optional.of(gateway.prepare()) : Optional.empty();
-        context.spawn(LostComputes.watch(this::onLostCompute), "lost-computes");
+        context.spawn(LostComputes.watch(this::onLostCompute), "lost-computes", OnFailure.RESTART);
         if (journal.isInSystemDatabase()) {
             connectSystemDatabase(compute, wait);
         }
@@ -280,7 +287,8 @@ public final class Node {
                         ObjectStorage.bucket(context.config()).isPresent()
                                 ? context.resources().requests()::confirmRead
                                 : () -> {}),
-                "recovery-watch");
+                "recovery-watch",
+                OnFailure.RESTART);
     }
 
     /** A control node may have to form the cluster. Any other node must notice when the control nodes are gone. */
@@ -304,13 +312,16 @@ public final class Node {
                             settings.externalHosts(),
                             context.resources().blocking(),
                             ClusterClock.CLOCK),
-                    "certificate-renewal");
+                    "certificate-renewal",
+                    OnFailure.RESTART);
             RotationPart.start(context, issued);
         }
         context.pki()
                 .authority()
-                .ifPresent(ca ->
-                        context.spawn(CertificateIssuer.create(ca, revocations.orElseThrow()), "certificate-issuer"));
+                .ifPresent(ca -> context.spawn(
+                        CertificateIssuer.create(ca, revocations.orElseThrow()),
+                        "certificate-issuer",
+                        OnFailure.RESTART));
     }
 
     private void connectSystemDatabase(Optional<ComputeRole> compute, StartupWait wait) {
@@ -428,9 +439,19 @@ public final class Node {
      *
      * @param stop stops this node after that
      * @throws UserError if the platform was recovered
+     * @throws IllegalStateException after {@code stop}, if an actor has failed that the node cannot restart
      */
     public void serveUntil(CompletionStage<?> end, Consumer<String> say, Runnable stop) {
-        CompletableFuture.anyOf(end.toCompletableFuture(), superseded).join();
+        Supervisor supervisor = Supervisor.of(system);
+        CompletableFuture.anyOf(
+                        end.toCompletableFuture(),
+                        superseded,
+                        supervisor.failed().toCompletableFuture())
+                .join();
+        supervisor.failure().ifPresent(failure -> {
+            stop.run();
+            throw new IllegalStateException(failure);
+        });
         if (!superseded.isDone()) {
             return;
         }

@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.system.SystemTimeline;
 import java.time.Duration;
@@ -8,7 +10,6 @@ import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import scala.concurrent.ExecutionContext;
 
 /**
@@ -31,9 +32,9 @@ record NodeContext(NodeSettings settings, Identities pki, ActorSystem<Void> syst
                 .configuredBy(config());
     }
 
-    /** Starts a top-level actor, which runs until the node stops. */
-    <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-        return system.systemActorOf(behavior, name, Props.empty());
+    /** Starts a node-wide actor. */
+    <T> ActorRef<T> spawn(Behavior<T> behavior, String name, OnFailure policy) {
+        return Supervisor.of(system).spawn(behavior, name, policy);
     }
 
     /** Repeats work that blocks, until the node stops. */

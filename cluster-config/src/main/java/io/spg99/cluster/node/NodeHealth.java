@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.health.StallWatch;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.ShardedDatabases;
@@ -91,7 +92,10 @@ final class NodeHealth implements Health {
                 () -> catalog.operations().runningWithoutReports(WATCHED_OPERATIONS),
                 checks::onStalls,
                 SteadyClock.CLOCK);
-        node.spawn(StallWatch.create(ports, node.config().getDuration("spg99.health.operation-stall")), "stall-watch");
+        node.spawn(
+                StallWatch.create(ports, node.config().getDuration("spg99.health.operation-stall")),
+                "stall-watch",
+                OnFailure.RESTART);
         ActorSystem<?> system = node.system();
         system.scheduler()
                 .scheduleWithFixedDelay(CATALOG_PING_INTERVAL, CATALOG_PING_INTERVAL, ping, system.executionContext());

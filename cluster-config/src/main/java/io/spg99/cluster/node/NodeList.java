@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.http.ClusterNodes;
@@ -24,7 +26,6 @@ import java.util.concurrent.Executor;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.cluster.typed.Cluster;
 
@@ -84,7 +85,8 @@ final class NodeList implements ClusterNodes {
                 }),
                 changed -> table = changed,
                 ClusterClock.CLOCK);
-        this.registry = system.systemActorOf(NodeRegistry.create(stored, ports), NodeRegistry.NAME, Props.empty());
+        this.registry =
+                Supervisor.of(system).spawn(NodeRegistry.create(stored, ports), NodeRegistry.NAME, OnFailure.RESTART);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.health.Fault;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
@@ -25,7 +27,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -65,7 +66,8 @@ final class OversizedMessages implements Extension {
         system.classicSystem()
                 .getEventStream()
                 .subscribe(
-                        Adapter.toClassic(system.systemActorOf(listener, "oversized-messages", Props.empty())),
+                        Adapter.toClassic(
+                                Supervisor.of(system).spawn(listener, "oversized-messages", OnFailure.RESTART)),
                         Dropped.class);
     }
 

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.adoption.BucketService;
 import io.spg99.cluster.adoption.BucketTimelines;
 import io.spg99.cluster.scrub.PageserverInspections;
@@ -102,7 +103,7 @@ final class PageserverRole {
                 .keepingFiles(config.getBytes("spg99.pageserver.kept-files-size"));
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         SnapshotForSeal snapshots = new SnapshotForSeal(
-                node.spawn(Pageserver.create(settings, maker, SteadyClock.CLOCK), "pageserver"),
+                node.spawn(Pageserver.create(settings, maker, SteadyClock.CLOCK), "pageserver", OnFailure.END_NODE),
                 uploader,
                 node.system().scheduler(),
                 settings.redoDeadline());
@@ -150,12 +151,14 @@ final class PageserverRole {
                         worker,
                         inspections,
                         storage.builds())),
-                "history");
+                "history",
+                OnFailure.RESTART);
         node.spawn(
                 BucketService.create(
                         new BucketTimelines(objects, system, storage.images(), deletion),
                         node.resources().blocking(Role.PAGESERVER)),
-                "bucket-timelines");
+                "bucket-timelines",
+                OnFailure.RESTART);
     }
 
     private static boolean allowsPatches(Config config) {
@@ -187,7 +190,10 @@ final class PageserverRole {
         services.setOwn(service);
         PageServer server = listen(node, services.member(), service);
         node.resources().add(server);
-        node.spawn(PageServiceLocator.create(node.settings().member().host(), server.port()), "page-service");
+        node.spawn(
+                PageServiceLocator.create(node.settings().member().host(), server.port()),
+                "page-service",
+                OnFailure.RESTART);
         return cache;
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.Supervisor;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
@@ -94,8 +95,9 @@ public final class PartNode {
         ActorSystem<?> running = current();
         while (running != null) {
             running.getWhenTerminated().toCompletableFuture().join();
-            if (failure.isPresent()) {
-                throw new IOException(failure.get());
+            Optional<String> cause = Supervisor.of(running).failure().or(() -> failure);
+            if (cause.isPresent()) {
+                throw new IOException(cause.get());
             }
             running = begin();
         }

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.node.CertificateRegistry.Updated;
 import io.spg99.cluster.pki.CertificateRecords;
 import io.spg99.cluster.pki.CertificateRecordsFile;
@@ -32,7 +34,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
@@ -97,8 +98,8 @@ final class Revocations {
                 }),
                 () -> leave(system),
                 ClusterClock.CLOCK);
-        this.registry = system.systemActorOf(
-                CertificateRegistry.create(name, file.read(), ports), "certificate-registry", Props.empty());
+        this.registry = Supervisor.of(system)
+                .spawn(CertificateRegistry.create(name, file.read(), ports), "certificate-registry", OnFailure.RESTART);
     }
 
     /** Only clients check the certificate that is shown to them, and they have no list of revoked ones. */

@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.RecoveryWatch;
 import io.spg99.nodes.safekeeper.Safekeeper;
@@ -15,7 +17,6 @@ import java.io.IOException;
 import java.time.Clock;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** A Safekeeper in a process of its own. No PostgreSQL. */
@@ -52,12 +53,12 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
 
         Behavior<SafekeeperCommand> behavior = Safekeeper.create(safekeeper, () -> {}, () -> {});
         return Behaviors.<SafekeeperCommand>setup(context -> {
-            context.getSystem()
-                    .systemActorOf(
+            Supervisor.of(context.getSystem())
+                    .spawn(
                             RecoveryWatch.fencing(
                                     fence, Optional.empty(), RecoveryWatch.INTERVAL, Runnable::run, () -> {}, () -> {}),
                             "recovery-watch",
-                            Props.empty());
+                            OnFailure.RESTART);
             return behavior;
         });
     }

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.system.RecoveryWatch;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
@@ -63,7 +64,8 @@ final class SafekeeperRole {
                             safekeeper,
                             () -> catchingUp.remove(id),
                             () -> failures.put(group().qualify(name), System.nanoTime())),
-                    "safekeeper-" + name);
+                    "safekeeper-" + name,
+                    OnFailure.END_NODE);
         }
     }
 

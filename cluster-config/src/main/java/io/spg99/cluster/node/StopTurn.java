@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.node.TurnRules.Peer;
 import io.spg99.cluster.node.TurnRules.Stage;
 import io.spg99.cluster.node.TurnRules.Status;
@@ -21,7 +23,6 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Member;
@@ -91,13 +92,14 @@ final class StopTurn {
     /** Answers other nodes from now on. */
     static StopTurn start(ActorSystem<?> system, String name, Ports ports) {
         StopTurn turn = new StopTurn(system, name, ports);
-        system.systemActorOf(
-                Behaviors.<Ask>receiveMessage(ask -> {
-                    ask.replyTo().tell(turn.status());
-                    return Behaviors.same();
-                }),
-                ACTOR,
-                Props.empty());
+        Supervisor.of(system)
+                .spawn(
+                        Behaviors.<Ask>receiveMessage(ask -> {
+                            ask.replyTo().tell(turn.status());
+                            return Behaviors.same();
+                        }),
+                        ACTOR,
+                        OnFailure.RESTART);
         // After SIGTERM, Pekko keeps its connections only for the sum of the timeouts of all phases that have a task.
         CoordinatedShutdown.get(system)
                 .addTask(SHUTDOWN_PHASE, ACTOR, () -> CompletableFuture.completedFuture(Done.getInstance()));

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.OnFailure;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -44,9 +45,9 @@ final class StorageDiscovery {
     }
 
     void start() {
-        node.spawn(safekeepers.follow(this::onSafekeepers), "safekeeper-directory");
-        node.spawn(reports.follow(), "safekeeper-reports");
-        node.spawn(pageservers.follow(), "pageserver-directory");
+        node.spawn(safekeepers.follow(this::onSafekeepers), "safekeeper-directory", OnFailure.RESTART);
+        node.spawn(reports.follow(), "safekeeper-reports", OnFailure.RESTART);
+        node.spawn(pageservers.follow(), "pageserver-directory", OnFailure.RESTART);
     }
 
     private void onSafekeepers(Set<SafekeeperId> reachable) {
@@ -69,7 +70,8 @@ final class StorageDiscovery {
         ReceptionistSafekeepers directory = new ReceptionistSafekeepers(group);
         node.spawn(
                 directory.follow(reachable -> LOG.info("reachable safekeepers of group {}: {}", group, reachable)),
-                group.qualify("safekeeper-directory"));
+                group.qualify("safekeeper-directory"),
+                OnFailure.RESTART);
         return directory;
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.cluster.pacing;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import java.time.Duration;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorRef;
@@ -98,10 +100,13 @@ public final class GossipPacer {
                     ClusterEvent.ClusterDomainEvent.class);
             return create(new PekkoGossip(cluster, system.classicSystem().actorSelection(RECEPTIONIST)));
         });
-        system.systemActorOf(
-                pacer,
-                "gossip-pacer",
-                Props.empty().withDispatcherFromConfig(cluster.settings().UseDispatcher()));
+        Supervisor.of(system)
+                .spawn(
+                        pacer,
+                        "gossip-pacer",
+                        OnFailure.RESTART,
+                        Props.empty()
+                                .withDispatcherFromConfig(cluster.settings().UseDispatcher()));
     }
 
     static Behavior<Message> create(Gossip gossip) {

@@ -1,11 +1,12 @@
 package io.spg99.cluster.pacing;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import java.time.Duration;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.cluster.Cluster;
@@ -36,10 +37,11 @@ public final class JoinPacer {
     public static void start(ActorSystem<?> system) {
         Cluster cluster = Cluster.get(system);
         ActorSelection asking = system.classicSystem().actorSelection(ASKING);
-        system.systemActorOf(
-                Behaviors.<Tick>withTimers(timers -> waiting(timers, cluster, asking, Duration.ZERO)),
-                "join-pacer",
-                Props.empty());
+        Supervisor.of(system)
+                .spawn(
+                        Behaviors.<Tick>withTimers(timers -> waiting(timers, cluster, asking, Duration.ZERO)),
+                        "join-pacer",
+                        OnFailure.RESTART_UNTIL_DONE);
     }
 
     private static Behavior<Tick> waiting(

@@ -2,6 +2,8 @@ package io.spg99.cluster.scrub;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.IntegrityRows;
 import io.spg99.lifecycle.catalog.StoredDatabases;
@@ -19,7 +21,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /** Looks up the timelines of a database in the journal, and has a Pageserver verify or repair them. */
@@ -54,17 +55,19 @@ public final class ControlInspections {
             boolean hasSystemDatabase,
             Consumer<Scrubber.Status> status) {
         HistoryClient pageservers = new HistoryClient(directory, system.scheduler());
-        system.systemActorOf(pageservers.follow(), "scrubber-directory", Props.empty());
+        Supervisor.of(system).spawn(pageservers.follow(), "scrubber-directory", OnFailure.RESTART);
         ControlInspections inspections = new ControlInspections(
                 catalog.integrity(),
                 catalog.storedDatabases(SerializationExtension.get(system)),
                 pageservers,
                 hasSystemDatabase);
         Duration interval = system.settings().config().getDuration("spg99.scrub.interval");
-        system.systemActorOf(
-                Scrubber.create(new Scrubber.Ports(catalog.integrity(), inspections::inspect, status, interval)),
-                "scrubber",
-                Props.empty());
+        Supervisor.of(system)
+                .spawn(
+                        Scrubber.create(
+                                new Scrubber.Ports(catalog.integrity(), inspections::inspect, status, interval)),
+                        "scrubber",
+                        OnFailure.RESTART);
     }
 
     private CompletionStage<IntegrityReport> inspect(TimelineOwner database, Mode mode) {

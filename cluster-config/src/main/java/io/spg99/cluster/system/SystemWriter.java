@@ -1,6 +1,8 @@
 package io.spg99.cluster.system;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseEvent;
@@ -32,7 +34,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -96,13 +97,14 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
 
     /** Begins to ask for the writer, and never stops. */
     public void follow(ActorSystem<?> system, ActorRef<Database.Command> database) {
-        ActorRef<GatewayRegistry.Command> asking = system.systemActorOf(
-                GatewayRegistry.create(
-                        new LeaseSettings("system-writer-" + id, ACQUIRE_RETRY, RECONNECT_DELAY),
-                        (ignored, command) -> database.tell(new Database.FromGateway(command)),
-                        new LeaseMetrics(new SimpleMeterRegistry())),
-                "system-writer",
-                Props.empty());
+        ActorRef<GatewayRegistry.Command> asking = Supervisor.of(system)
+                .spawn(
+                        GatewayRegistry.create(
+                                new LeaseSettings("system-writer-" + id, ACQUIRE_RETRY, RECONNECT_DELAY),
+                                (ignored, command) -> database.tell(new Database.FromGateway(command)),
+                                new LeaseMetrics(new SimpleMeterRegistry())),
+                        "system-writer",
+                        OnFailure.END_NODE_UNTIL_DONE);
         synchronized (this) {
             registry = Optional.of(asking);
         }

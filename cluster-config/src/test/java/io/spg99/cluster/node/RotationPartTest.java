@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.journal.TestJournal;
 import io.spg99.cluster.pki.Identities;
@@ -132,7 +133,9 @@ class RotationPartTest {
         NodeContext node = new NodeContext(settings, pki, system, null);
         Revocations revocations =
                 new Revocations(system, name, pki(name), RoleIdentities.names(Set.of(role)), ForkJoinPool.commonPool());
-        pki.authority().ifPresent(ca -> node.spawn(CertificateIssuer.create(ca, revocations), "certificate-issuer"));
+        pki.authority()
+                .ifPresent(ca ->
+                        node.spawn(CertificateIssuer.create(ca, revocations), "certificate-issuer", OnFailure.RESTART));
         return node;
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingServer;
@@ -10,7 +12,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 
 /** Gives the statements of SQL the operations and the logs of this control node. */
 record SiblingApi(DatabaseOperations operations, StatementLog log) implements TenantApi {
@@ -19,7 +20,8 @@ record SiblingApi(DatabaseOperations operations, StatementLog log) implements Te
     void serve(ActorSystem<?> system, ApiServices services) {
         SiblingStatements statements = new SiblingStatements(new SiblingContext(
                 services.catalog(), this, system.settings().config().getBoolean(SiblingContext.SETTING)));
-        system.systemActorOf(SiblingServer.create(statements::answer), "siblings-" + UUID.randomUUID(), Props.empty());
+        Supervisor.of(system)
+                .spawn(SiblingServer.create(statements::answer), "siblings-" + UUID.randomUUID(), OnFailure.RESTART);
     }
 
     @Override

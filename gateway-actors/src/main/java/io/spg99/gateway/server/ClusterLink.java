@@ -1,5 +1,7 @@
 package io.spg99.gateway.server;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.gateway.cancel.CancelRelay;
 import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.client.ClientService;
@@ -16,7 +18,6 @@ import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
-import org.apache.pekko.actor.typed.Props;
 
 /**
  * What a Gateway has of its cluster for as long as its node is a member.
@@ -49,24 +50,31 @@ record ClusterLink(
         return new ClusterLink(
                 system,
                 tenants,
-                system.systemActorOf(
-                        GatewayRegistry.create(leases, databases, metrics), leases.gateway(), Props.empty()),
-                system.systemActorOf(
-                        CancelRelay.create(gateway.cancelKeys().tagsOfCancelRequests(), gateway::cancelHere),
-                        leases.gateway() + "-cancels",
-                        Props.empty()),
-                system.systemActorOf(
-                        SignalRelay.create(gateway.cancelKeys().tag(), gateway::signalHere),
-                        leases.gateway() + "-signals",
-                        Props.empty()),
-                system.systemActorOf(
-                        ClientService.create(new GatewayClients(gateway)),
-                        leases.gateway() + "-clients",
-                        Props.empty()),
-                system.systemActorOf(
-                        ListenerService.create(gateway.pools()::listenAgain),
-                        leases.gateway() + "-listeners",
-                        Props.empty()),
+                Supervisor.of(system)
+                        .spawn(
+                                GatewayRegistry.create(leases, databases, metrics),
+                                leases.gateway(),
+                                OnFailure.END_NODE_UNTIL_DONE),
+                Supervisor.of(system)
+                        .spawn(
+                                CancelRelay.create(gateway.cancelKeys().tagsOfCancelRequests(), gateway::cancelHere),
+                                leases.gateway() + "-cancels",
+                                OnFailure.RESTART_UNTIL_DONE),
+                Supervisor.of(system)
+                        .spawn(
+                                SignalRelay.create(gateway.cancelKeys().tag(), gateway::signalHere),
+                                leases.gateway() + "-signals",
+                                OnFailure.RESTART_UNTIL_DONE),
+                Supervisor.of(system)
+                        .spawn(
+                                ClientService.create(new GatewayClients(gateway)),
+                                leases.gateway() + "-clients",
+                                OnFailure.RESTART_UNTIL_DONE),
+                Supervisor.of(system)
+                        .spawn(
+                                ListenerService.create(gateway.pools()::listenAgain),
+                                leases.gateway() + "-listeners",
+                                OnFailure.RESTART_UNTIL_DONE),
                 system.scheduler()
                         .scheduleWithFixedDelay(
                                 tls.interval(),

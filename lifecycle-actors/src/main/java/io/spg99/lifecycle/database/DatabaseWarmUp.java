@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
@@ -14,7 +16,6 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
@@ -37,10 +38,13 @@ public final class DatabaseWarmUp {
 
     /** The result never fails, because a node works without this, only more slowly at first. */
     public static CompletionStage<Done> run(ActorSystem<?> system, DatabaseServices services, Executor blocking) {
-        ActorRef<ActorRef<Done>> writer =
-                system.systemActorOf(new OneEvent(services.workerId()), "warm-up-journal", Props.empty());
-        ActorRef<Database.Command> database = system.systemActorOf(
-                Database.create(NO_DATABASE, system.ignoreRef(), services), "warm-up-database", Props.empty());
+        ActorRef<ActorRef<Done>> writer = Supervisor.of(system)
+                .spawn(new OneEvent(services.workerId()), "warm-up-journal", OnFailure.END_NODE_UNTIL_DONE);
+        ActorRef<Database.Command> database = Supervisor.of(system)
+                .spawn(
+                        Database.create(NO_DATABASE, system.ignoreRef(), services),
+                        "warm-up-database",
+                        OnFailure.END_NODE_UNTIL_DONE);
         return CompletableFuture.allOf(
                         CompletableFuture.runAsync(() -> buildSerializers(system), blocking),
                         AskPattern.<ActorRef<Done>, Done>ask(writer, replyTo -> replyTo, LIMIT, system.scheduler())

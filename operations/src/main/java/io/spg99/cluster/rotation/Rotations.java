@@ -1,5 +1,7 @@
 package io.spg99.cluster.rotation;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.base.file.DurableFiles;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.CaFiles;
@@ -15,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 
 /** Lets a node take part in rotations. All methods block. */
 public record Rotations(ActorSystem<?> system, CaFiles ca, NodeCertificates certificates) {
@@ -66,7 +67,7 @@ public record Rotations(ActorSystem<?> system, CaFiles ca, NodeCertificates cert
     }
 
     private void spawn(KeyHolder holder) {
-        system.systemActorOf(KeyActor.create(holder, THREADS), "keys", Props.empty());
+        Supervisor.of(system).spawn(KeyActor.create(holder, THREADS), "keys", OnFailure.RESTART);
     }
 
     private static <T> T await(CompletionStage<T> stage) {

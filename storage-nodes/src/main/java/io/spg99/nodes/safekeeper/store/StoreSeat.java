@@ -1,5 +1,7 @@
 package io.spg99.nodes.safekeeper.store;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.Sleepers;
@@ -28,7 +30,6 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -339,7 +340,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                                 claim.seat(),
                                 replaced.by());
                 String name = "replaced-" + claim.group().qualify(claim.seat().value());
-                getContext().getSystem().systemActorOf(FormerStore.create(words()), name, Props.empty());
+                Supervisor.of(getContext().getSystem()).spawn(FormerStore.create(words()), name, OnFailure.RESTART);
             }
         }
         report();

@@ -42,8 +42,6 @@ final class ActorCode {
             "FinalCommit",
             "Prefetch",
             "StandbyMonitor",
-            // It creates an actor, and the node's main thread closes it.
-            "GenerationPart",
             // It passes control between the threads of the simulation, which has no dispatcher.
             "Fiber");
 

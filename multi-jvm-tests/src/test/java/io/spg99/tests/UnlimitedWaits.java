@@ -123,7 +123,7 @@ final class UnlimitedWaits {
             TicklessScheduler:LockSupport.park SourceService:Semaphore.acquireUninterruptibly
 
             The main thread waits for the node's start or end. A node that lacks another one must keep waiting.
-            Node:CompletableFuture.join PartNode:CompletableFuture.join NodeResources:CompletableFuture.join
+            NodeShutdown:CompletableFuture.join NodeResources:CompletableFuture.join
             StartupWait:CompletableFuture.join ControlRole:CompletableFuture.join DevPlatform:CompletableFuture.join
             DevPlatform:ExecutorService.close
 

@@ -1,17 +1,18 @@
 package io.spg99.cluster.cli;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import io.spg99.cluster.dev.GuestDirectory;
+import io.spg99.cluster.dev.GuestNode;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.ClusterNode;
-import io.spg99.cluster.node.GenerationHome;
-import io.spg99.cluster.node.GenerationNodeSettings;
 import io.spg99.cluster.node.MemberSettings;
-import io.spg99.cluster.node.PartNode;
+import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.Role;
-import io.spg99.cluster.node.SafekeeperHome;
-import io.spg99.cluster.node.SafekeeperNodeSettings;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.io.IOException;
@@ -146,21 +147,11 @@ final class NodeCommand implements Callable<Integer> {
                             + " and set --pki DIR to the subdirectory 'pki' of its data directory")
                     .formatted(pki.toAbsolutePath().normalize()));
         }
-        MemberSettings member = new MemberSettings(
-                        Set.of(role),
-                        host,
-                        host,
-                        port,
-                        seeds,
-                        Optional.empty(),
-                        SettingsFile.readIfAny(Optional.ofNullable(config)),
-                        0)
-                .withRecovery(RecoveryNumber.read(pki));
         try {
             if (role == Role.GENERATION) {
-                runGenerations(member);
+                runGenerations();
             } else {
-                runSafekeeper(member);
+                runSafekeeper();
             }
         } catch (IOException e) {
             throw new UserError("a node of role %s cannot run: %s"
@@ -185,25 +176,40 @@ final class NodeCommand implements Callable<Integer> {
         }
     }
 
-    private void runSafekeeper(MemberSettings member) throws IOException {
+    private void runSafekeeper() throws IOException {
+        Config settings = SettingsFile.readIfAny(Optional.ofNullable(config));
         SafekeeperId id = checkedId();
         SafekeeperGroup group = SafekeeperGroup.parse(safekeeperGroup)
                 .orElseThrow(() ->
                         new UserError("--safekeeper-group %s: %s".formatted(safekeeperGroup, SafekeeperGroup.RULE)));
-        Path root = SafekeeperHome.open(data, id);
-        // Before the first logger is made.
-        System.setProperty("spg99.log.dir", SafekeeperHome.logs(root).toString());
-        PartNode.start(new SafekeeperNodeSettings(member, id, root, pki, walPort, tcpOnly, group), this::say)
-                .run();
+        GuestNode node = guest(
+                "Safekeeper " + group.qualify(id.value()),
+                Role.SAFEKEEPER,
+                List.of(id.value()),
+                settings.withValue(SafekeeperSettings.GROUP, ConfigValueFactory.fromAnyRef(group.number())));
+        try (GuestDirectory directory = GuestDirectory.ofSafekeeper(data, id)) {
+            node.run(directory);
+        }
     }
 
-    private void runGenerations(MemberSettings member) throws IOException {
-        try (GenerationHome home = GenerationHome.open(data)) {
-            System.setProperty("spg99.log.dir", home.logs().toString());
-            Path storage = objects != null ? objects : pki.resolveSibling("objects");
-            PartNode.start(new GenerationNodeSettings(member, home.postgres(), pki, storage), this::say)
-                    .run();
+    private void runGenerations() throws IOException {
+        Config settings = SettingsFile.readIfAny(Optional.ofNullable(config));
+        GuestNode node = guest("Generation node", Role.GENERATION, List.of(), settings);
+        try (GuestDirectory directory = GuestDirectory.ofGenerations(data)) {
+            node.run(directory);
         }
+    }
+
+    private GuestNode guest(String title, Role role, List<String> safekeepers, Config settings) throws IOException {
+        return new GuestNode(
+                title,
+                new MemberSettings(
+                        Set.of(role), host, host, port, seeds, Optional.empty(), settings, RecoveryNumber.read(pki)),
+                new NodeSettings.Guest(objects != null ? objects : pki.resolveSibling("objects"), tcpOnly),
+                safekeepers,
+                walPort,
+                pki,
+                this::say);
     }
 
     private void say(String line) {

@@ -12,6 +12,7 @@ import io.spg99.cluster.node.Deadline;
 import io.spg99.cluster.node.LastingGateway;
 import io.spg99.cluster.node.MemberSettings;
 import io.spg99.cluster.node.Node;
+import io.spg99.cluster.node.NodePostgres;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.ObjectStorage;
 import io.spg99.cluster.node.Role;
@@ -257,18 +258,22 @@ public final class DevPlatform {
                                 0),
                         options.idleTimeout(),
                         new NodeSettings.Secrets(masterKey.key(), apiKey, masterKey.platform()));
-                Node node =
-                        Node.start(settings, pki, binaries, user, Optional.of(earlier()), gateway, this::sayWaiting);
+                Node node = Node.start(
+                        settings,
+                        pki,
+                        Optional.of(new NodePostgres(binaries, user, Optional.of(earlier()))),
+                        gateway,
+                        this::sayWaiting);
                 log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
                 warnIfLoginDiffers(node);
-                return new DevPlatform(this, node, pki, node.isValidKey(apiKey) ? apiKey : replaceKey(node));
+                return new DevPlatform(this, node, pki, node.control().isValidKey(apiKey) ? apiKey : replaceKey(node));
             }
         }
 
         private void warnIfLoginDiffers(Node node) throws IOException {
             if (directory.hasDemo()
                     && first.login().isPresent()
-                    && !node.credentials(TENANT, first.name()).equals(first.login())) {
+                    && !node.control().credentials(TENANT, first.name()).equals(first.login())) {
                 progress.accept(
                         "Warning: POSTGRES_USER, POSTGRES_PASSWORD or POSTGRES_DB does not match the existing data. Only the first start reads them.");
             }
@@ -277,7 +282,7 @@ public final class DevPlatform {
         /** The welcome, the demo database and the command line all need a valid key in {@code dev.json}. */
         private String replaceKey(Node node) throws IOException {
             String apiKey = directory.replaceApiKey();
-            node.ensureKey(apiKey);
+            node.control().ensureKey(apiKey);
             progress.accept("The API key in dev.json was revoked, so dev.json gets a new one.");
             return apiKey;
         }
@@ -353,14 +358,15 @@ public final class DevPlatform {
                         first,
                         database,
                         demo,
-                        demo.isEmpty() && node.hasDatabase(TENANT, database))
+                        demo.isEmpty() && node.control().hasDatabase(TENANT, database))
                 .text();
     }
 
     private void openSocket() throws IOException {
         if (stock.sockets().isPresent()) {
             // If the tenant was deleted, no user has the empty name.
-            gateway.trustSocketIn(stock.sockets().get(), node.userOf(TENANT).orElse(""));
+            gateway.trustSocketIn(
+                    stock.sockets().get(), node.control().userOf(TENANT).orElse(""));
         }
     }
 
@@ -391,12 +397,13 @@ public final class DevPlatform {
     private void ensureDemo() throws IOException {
         if (!directory.hasDemo()) {
             first.login().ifPresent(login -> {
-                node.createTenant(TENANT, login);
-                node.prepareFirstDatabase(TENANT, first.name(), locale);
+                node.control().createTenant(TENANT, login);
+                node.control().prepareFirstDatabase(TENANT, first.name(), locale);
             });
             DemoDatabase.make(apiUrl(), apiKey, TENANT, first);
             openSocket();
-            first.fill(node.credentials(TENANT, first.name()).orElseThrow(), gateway.port(), apiUrl(), apiKey);
+            first.fill(
+                    node.control().credentials(TENANT, first.name()).orElseThrow(), gateway.port(), apiUrl(), apiKey);
             directory.demoMade();
         } else if (!IdleTimeout.parse(options.idleTimeout()).equals(Optional.of(IdleTimeout.DEFAULT))) {
             // The database still has the value that the option had at its creation.
@@ -410,14 +417,16 @@ public final class DevPlatform {
         Optional<Path> ca = OperatorCertificate.isSet(SettingsFile.withDefaults(options.settings()))
                 ? Optional.empty()
                 : Optional.of(pki.caCertificate());
-        return node.credentials(TENANT, database)
+        return node.control()
+                .credentials(TENANT, database)
                 .map(login -> new ConnectionLines(gateway(), login.pgUser(), login.password(), ca));
     }
 
     /** Stops and wakes the demo database {@code rounds} times, for the sake of what the JVM learns by it. */
     public void train(int rounds) throws IOException {
         String database = directory.demoName();
-        Credentials login = node.credentials(TENANT, database)
+        Credentials login = node.control()
+                .credentials(TENANT, database)
                 .orElseThrow(() -> new IOException("the demo database was deleted: start with --reset"));
         DemoDatabase.train(apiUrl(), apiKey, login, gateway(), TENANT, database, rounds);
     }
@@ -433,7 +442,7 @@ public final class DevPlatform {
      * @throws UserError after it has stopped because the platform was recovered elsewhere
      */
     public void awaitEnd(Consumer<String> say) {
-        node.serveUntil(ended(), say, this::stopBeforeJvm);
+        node.shutdown().serveUntil(ended(), say, this::stopBeforeJvm);
     }
 
     private void stopBeforeJvm() {
@@ -445,7 +454,7 @@ public final class DevPlatform {
 
     /** Makes the end of the JVM (SIGINT, SIGTERM) an orderly one; it ends when {@link #stop} has returned. */
     public void stopAtJvmShutdown(Runnable before) {
-        stopHook = node.onJvmShutdown(() -> {
+        stopHook = node.shutdown().onJvmShutdown(() -> {
             before.run();
             stop();
         });
@@ -463,7 +472,7 @@ public final class DevPlatform {
     /** Shuts everything down cleanly, in less than 10 s. */
     public void stop() {
         Deadline deadline = Deadline.in(STOP_LIMIT);
-        node.stop(deadline);
+        node.shutdown().stop(deadline);
         directory.close();
     }
 }

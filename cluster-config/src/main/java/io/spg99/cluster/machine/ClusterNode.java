@@ -12,6 +12,7 @@ import io.spg99.cluster.node.Deadline;
 import io.spg99.cluster.node.LastingGateway;
 import io.spg99.cluster.node.MemberSettings;
 import io.spg99.cluster.node.Node;
+import io.spg99.cluster.node.NodePostgres;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.ObjectStorage;
 import io.spg99.cluster.node.Role;
@@ -139,27 +140,29 @@ public final class ClusterNode {
                     .formatted(
                             file.roles().stream().map(Role::word).sorted().collect(Collectors.joining(", ")),
                             file.roles().contains(Role.CONTROL) ? "API and Console: " + apiUrl() : ""));
-            Cancellable stopHook = node.onJvmShutdown(() -> node.stop(Deadline.in(STOP_LIMIT)));
-            node.serveUntil(
-                    node.excluded(),
-                    notice -> {
-                        status.serves(Optional.empty());
-                        waits(notice);
-                    },
-                    () -> {
-                        // The hook would hand the databases over, but all other nodes stop too.
-                        stopHook.cancel();
-                        node.stop(Deadline.in(STOP_LIMIT));
-                    });
+            Cancellable stopHook =
+                    node.shutdown().onJvmShutdown(() -> node.shutdown().stop(Deadline.in(STOP_LIMIT)));
+            node.shutdown()
+                    .serveUntil(
+                            node.excluded(),
+                            notice -> {
+                                status.serves(Optional.empty());
+                                waits(notice);
+                            },
+                            () -> {
+                                // The hook would hand the databases over, but all other nodes stop too.
+                                stopHook.cancel();
+                                node.shutdown().stop(Deadline.in(STOP_LIMIT));
+                            });
             status.serves(Optional.empty());
             awaitEnd(node.ended());
-            if (node.isToldToStop()) {
+            if (node.shutdown().isToldToStop()) {
                 return;
             }
             Duration wait = backoff.after(Duration.ofNanos(System.nanoTime() - since));
             waits("The cluster has removed this node, for example after a network outage. Starting again %s"
                     .formatted(wait.isZero() ? "…" : "in " + wait.toSeconds() + " s …"));
-            node.stopAllButGateway(Deadline.in(STOP_LIMIT));
+            node.shutdown().stopAllButGateway(Deadline.in(STOP_LIMIT));
             rest(wait);
         }
     }
@@ -210,9 +213,8 @@ public final class ClusterNode {
                 return Node.start(
                         settings(),
                         identities(),
-                        CompletableFuture.supplyAsync(this::binaries),
-                        user,
-                        Optional.empty(),
+                        Optional.of(new NodePostgres(
+                                CompletableFuture.supplyAsync(this::binaries), user, Optional.empty())),
                         gateway,
                         this::waits);
             } catch (CompletionException e) {

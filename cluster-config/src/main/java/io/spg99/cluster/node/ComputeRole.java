@@ -73,7 +73,7 @@ final class ComputeRole {
     /** How long the jobs and subscriptions of a new writer wait for listeners. */
     private static final Duration LISTENERS_LIMIT = Duration.ofSeconds(5);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ComputeRole.class);
 
     private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(5);
 

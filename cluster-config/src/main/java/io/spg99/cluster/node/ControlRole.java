@@ -57,7 +57,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the HTTP API of a control node, and runs the reconciler that keeps the catalog up to date. */
-final class ControlRole {
+public final class ControlRole {
 
     private static final Duration API_STOP_LIMIT = Duration.ofMillis(500);
 
@@ -206,8 +206,8 @@ final class ControlRole {
                 system, () -> journal.timelinesInUse(settings.member().recovery()));
     }
 
-    /** Blocks. */
-    void createTenant(String name, Credentials login) {
+    /** Creates a tenant with a chosen login, which the API cannot do. Blocks. */
+    public void createTenant(String name, Credentials login) {
         Objects.requireNonNull(catalog)
                 .tenants()
                 .create(name, login)
@@ -215,8 +215,8 @@ final class ControlRole {
                 .join();
     }
 
-    /** Blocks. */
-    void prepareFirstDatabase(String tenant, String database, Optional<String> locale) {
+    /** Names a new tenant's database that shares all its roles, and sets its default locale. Blocks. */
+    public void prepareFirstDatabase(String tenant, String database, Optional<String> locale) {
         Catalog open = Objects.requireNonNull(catalog);
         String id = open.tenants()
                 .find(tenant)
@@ -231,8 +231,8 @@ final class ControlRole {
                 .join();
     }
 
-    /** Blocks. */
-    Optional<String> userOf(String tenant) {
+    /** Returns the tenant's user, if the tenant exists. Blocks. */
+    public Optional<String> userOf(String tenant) {
         return Objects.requireNonNull(catalog)
                 .tenants()
                 .find(tenant)
@@ -242,7 +242,7 @@ final class ControlRole {
     }
 
     /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */
-    void ensureKey(String apiKey) {
+    public void ensureKey(String apiKey) {
         Objects.requireNonNull(catalog)
                 .apiKeys()
                 .ensure("bootstrap", apiKey)
@@ -250,8 +250,8 @@ final class ControlRole {
                 .join();
     }
 
-    /** Blocks. */
-    boolean isValidKey(String apiKey) {
+    /** Returns true if the catalog accepts this API key. Blocks. */
+    public boolean isValidKey(String apiKey) {
         return Objects.requireNonNull(catalog)
                 .apiKeys()
                 .find(apiKey)
@@ -281,7 +281,7 @@ final class ControlRole {
     }
 
     /** Blocks. */
-    boolean hasDatabase(String tenant, String database) {
+    public boolean hasDatabase(String tenant, String database) {
         return ownerOf(tenant, database).isPresent();
     }
 
@@ -298,8 +298,11 @@ final class ControlRole {
                         .isPresent());
     }
 
-    /** Returns the tenant's login if the tenant has that database. Blocks. */
-    Optional<Credentials> credentials(String tenant, String database) {
+    /**
+     * Returns the tenant's login if the tenant has that database. This saves {@code dev} a call to the API, whose first
+     * answer is slow. Blocks.
+     */
+    public Optional<Credentials> credentials(String tenant, String database) {
         Tenants tenants = Objects.requireNonNull(catalog).tenants();
         try {
             return ownerOf(tenant, database)

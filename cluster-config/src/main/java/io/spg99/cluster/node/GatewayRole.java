@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.Done;
+import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /** Connects the Gateway of this process, which outlives a node, to this node's ActorSystem. */
 final class GatewayRole {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    private static final Logger LOG = LoggerFactory.getLogger(GatewayRole.class);
 
     /** How long clients have to disconnect at a stop before their connections are closed. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(1);
@@ -84,6 +86,14 @@ final class GatewayRole {
     /** Returns true if the Gateway is open from an earlier node of this process, so that its clients are waiting. */
     boolean isListening() {
         return gateway.isOpen();
+    }
+
+    /** Returns true if another member of the cluster has a Gateway. */
+    boolean hasPeer() {
+        Cluster cluster = Cluster.get(node.system());
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .anyMatch(member -> member.hasRole(Role.GATEWAY.word())
+                        && !member.address().equals(cluster.selfMember().address()));
     }
 
     /**

@@ -286,7 +286,7 @@ final class HealthChecks {
         Optional<S3Settings> bucket = ObjectStorage.bucket(node.config());
         ObjectStorageWatch.Probe probe = bucket.isPresent()
                 ? StorageProbes.bucket(bucket.get(), new ObjectStorageMetrics(resources.meters()))
-                : StorageProbes.directory(settings.data().resolve("objects"), resources::storage);
+                : StorageProbes.directory(settings.objects(), resources::storage);
         // Looking at a directory costs nothing.
         Duration interval = bucket.isPresent() ? limits.probeInterval() : Duration.ZERO;
         return Optional.of(

@@ -75,10 +75,10 @@ final class Membership {
      * @param own settings of this member's parts
      */
     static <T> ActorSystem<T> begin(MemberSettings settings, Behavior<T> guardian, Map<String, Object> own) {
-        return begin(settings, guardian, common(settings.settings()), own);
+        return begin(settings, guardian, SettingsFile.withDefaults(settings.settings()), own);
     }
 
-    /** @param common what {@link #common(Config)} made of the user's settings */
+    /** @param common the user's settings with their defaults */
     static <T> ActorSystem<T> begin(
             MemberSettings settings, Behavior<T> guardian, Config common, Map<String, Object> own) {
         List<Setup> setups = new ArrayList<>(List.of(BootstrapSetup.create(config(settings, common, own))));
@@ -138,7 +138,7 @@ final class Membership {
 
     /** What a member is configured with. */
     static Config config(MemberSettings settings) {
-        return config(settings, common(settings.settings()), Map.of());
+        return config(settings, SettingsFile.withDefaults(settings.settings()), Map.of());
     }
 
     private static Config config(MemberSettings settings, Config common, Map<String, Object> parts) {
@@ -162,7 +162,7 @@ final class Membership {
         }
         Stream.of(Format.values()).map(Format::role).forEach(roles::add);
         roles.addAll(ROLES_FOR_PREVIOUS_RELEASE);
-        // Only 'spg99 dev' and the parts that join it run without TLS.
+        // Only 'spg99 dev' and its guests run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {
             own.put(SourcePolicy.SETTING, List.of("127.0.0.0/8", "::1"));
         }
@@ -173,16 +173,5 @@ final class Membership {
         own.put("pekko.remote.artery.transport", settings.tls().isPresent() ? "tls-tcp" : "tcp");
         own.put("pekko.remote.artery.canonical.port", settings.port());
         return ConfigFactory.parseMap(own).withFallback(common).resolve();
-    }
-
-    /**
-     * What is the same for every node, as far as it is known before there is an actor system.
-     *
-     * @param settings of the user, which replace defaults
-     */
-    static Config common(Config settings) {
-        return settings.withFallback(ConfigFactory.parseResources("spg99.conf"))
-                .withFallback(ConfigFactory.defaultReference())
-                .resolve();
     }
 }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /** Writes the usage of this node's databases and clients to the catalog, in one batch every few seconds. */
 final class Metering {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Metering.class);
 
     private static final Duration TIDY_INTERVAL = Duration.ofMinutes(1);
 

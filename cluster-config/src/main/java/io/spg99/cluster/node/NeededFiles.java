@@ -119,7 +119,7 @@ record NeededFiles(NodeSettings node, Config config) {
 
     /** A new Safekeeper writes its file before its first WAL. */
     private List<StartFile> ofSafekeeper(String id) {
-        Path directory = node.data().resolve("safekeepers").resolve(id);
+        Path directory = node.safekeeperDirectory(id);
         Check check = file -> {
             if (Files.exists(file) || SafekeeperHome.hasWal(directory)) {
                 StoreFile.check(directory);

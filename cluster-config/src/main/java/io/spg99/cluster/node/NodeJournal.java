@@ -17,6 +17,7 @@ import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -43,8 +44,13 @@ final class NodeJournal {
         this.inSystemDatabase = external.isEmpty();
     }
 
-    JournalAddress address() {
-        return address;
+    /** Returns the settings that tell Pekko's journal plugin where to connect. */
+    Map<String, Object> pluginSettings() {
+        String database = "pekko-persistence-jdbc.shared-databases.slick.db.";
+        return Map.of(
+                database + "properties.url", address.jdbcUrl(),
+                database + "user", address.user(),
+                database + "password", address.password());
     }
 
     boolean isInSystemDatabase() {
@@ -65,12 +71,10 @@ final class NodeJournal {
         writer.ifPresent(SystemWriter::renewLease);
     }
 
-    /**
-     * Creates the journal's tables.
-     *
-     * @param earlier the journal of an earlier version; it is imported first, but never into an external server
-     */
-    void prepare(Optional<CarryOver> earlier, PostgresBinaries binaries) throws IOException, SQLException {
+    /** Creates the journal's tables. An earlier journal is imported first, but never into an external server. */
+    void prepare(NodePostgres postgres) throws IOException, SQLException {
+        Optional<CarryOver> earlier = postgres.earlierJournal();
+        PostgresBinaries binaries = postgres.binaries().join();
         Properties login = new Properties();
         login.setProperty("user", address.user());
         login.setProperty("password", address.password());

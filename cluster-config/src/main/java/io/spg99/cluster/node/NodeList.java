@@ -27,6 +27,7 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
 
 /** The nodes of the platform, as this node's {@link NodeRegistry} knows them. Any thread may call it. */
@@ -85,8 +86,12 @@ final class NodeList implements ClusterNodes {
                 }),
                 changed -> table = changed,
                 ClusterClock.CLOCK);
-        this.registry =
-                Supervisor.of(system).spawn(NodeRegistry.create(stored, ports), NodeRegistry.NAME, OnFailure.RESTART);
+        // A guest of dev has no name, and takes no part in the records.
+        this.registry = Supervisor.of(system)
+                .spawn(
+                        name.isEmpty() ? Behaviors.ignore() : NodeRegistry.create(stored, ports),
+                        NodeRegistry.NAME,
+                        OnFailure.RESTART);
     }
 
     @Override

@@ -51,7 +51,7 @@ final class NodeResources implements AutoCloseable {
     /**
      * The storage that the computes and the Pageserver of one node share.
      *
-     * @param compute present if the node has the compute role
+     * @param compute is present if the node has the role compute or generation
      */
     record Storage(
             PostgresBuilds builds,
@@ -81,22 +81,14 @@ final class NodeResources implements AutoCloseable {
     private final CompletableFuture<String> obstacle = new CompletableFuture<>();
 
     /**
-     * Opens the storage in the background. Only a node with the compute or Pageserver role has storage.
-     *
-     * @param binaries PostgreSQL's programs, once they are unpacked
+     * Opens the storage in the background. Only a node that runs PostgreSQL has storage.
      */
-    NodeResources(
-            NodeSettings settings,
-            Config config,
-            Identities pki,
-            CompletableFuture<PostgresBinaries> binaries,
-            OsUser user)
+    NodeResources(NodeSettings settings, Config config, Identities pki, Optional<NodePostgres> postgres)
             throws IOException {
-        if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
-
+        if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER) || settings.has(Role.GENERATION)) {
             PageServices pages = new PageServices(config, pageservers, () -> pki.internal(TlsIdentity.MEMBER));
             resources.add(pages);
-            storage = Blocking.run(threads.common(), () -> open(settings, config, binaries, user, pages, pki));
+            storage = Blocking.run(threads.common(), () -> open(settings, config, postgres.orElseThrow(), pages, pki));
         } else {
             storage = CompletableFuture.failedFuture(new IllegalStateException(
                     "this node has no storage: roles=" + settings.member().roles()));
@@ -104,15 +96,11 @@ final class NodeResources implements AutoCloseable {
     }
 
     private Storage open(
-            NodeSettings settings,
-            Config config,
-            CompletableFuture<PostgresBinaries> unpacked,
-            OsUser user,
-            PageServices pages,
-            Identities pki)
+            NodeSettings settings, Config config, NodePostgres postgres, PageServices pages, Identities pki)
             throws IOException {
-        PostgresBuilds builds =
-                Computes.builds(config, unpacked::join, settings.postgres().resolve("binaries"), user);
+        OsUser user = postgres.user();
+        PostgresBuilds builds = Computes.builds(
+                config, postgres.binaries()::join, settings.postgres().resolve("binaries"), user);
         resources.add(builds);
         builds.watch();
         int abi = Computes.requireConfinement(config, builds.standard());
@@ -120,23 +108,27 @@ final class NodeResources implements AutoCloseable {
                 .description(
                         "The Landlock ABI that confines this node's PostgreSQL servers; 0 if they are not confined")
                 .register(meters);
-        CheckedStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
+        CheckedStore objects = ObjectStorage.open(config, settings.objects(), meters, requests);
         resources.add(objects);
         prepareEncryption(config);
-        requireCurrentRecovery(settings, config, objects);
+        if (!settings.isGuest()) {
+            requireCurrentRecovery(settings, config, objects);
+        }
         PlatformArchitecture architecture =
                 new PlatformArchitecture(objects, config.getBoolean(PlatformArchitecture.SETTING));
         requireSameArchitecture(architecture);
         BaseImages images =
                 new BaseImages(builds, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
-        if (!settings.has(Role.COMPUTE)) {
+        if (!settings.has(Role.COMPUTE) && !settings.has(Role.GENERATION)) {
             return new Storage(builds, user, objects, images, pages, Optional.empty());
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
         CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), threads.servers());
-        CommitLatency.measure(Computes.runDirectory(settings.postgres()), user, meters);
-        LimitCounters.measure(Computes.runDirectory(settings.postgres()), user, meters);
+        if (settings.has(Role.COMPUTE)) {
+            CommitLatency.measure(Computes.runDirectory(settings.postgres()), user, meters);
+            LimitCounters.measure(Computes.runDirectory(settings.postgres()), user, meters);
+        }
         ComputeNode node = Computes.open(
                 config,
                 builds.standard(),
@@ -151,6 +143,13 @@ final class NodeResources implements AutoCloseable {
                 threads.servers(),
                 meters,
                 resources);
+        if (settings.has(Role.GENERATION)) {
+            // No Database actor stops this node's servers in order, so their removal begins when the actors end.
+            resources.addFirst(threads::awaitServers);
+            // The node takes over writers as soon as it has joined, so the image must be local by then.
+            image.join();
+            return new Storage(builds, user, objects, images, pages, Optional.of(node));
+        }
         // Only dev is sure to have its objects on this machine. Other storage may come back.
         boolean storageIsOwn = settings.member().tls().isEmpty()
                 && ObjectStorage.bucket(config).isEmpty();

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A node with any roles; a Safekeeper alone needs less: {@link SafekeeperNodeSettings}.
+ * Says what a node does, and where.
  *
- * @param name        shown as {@code worker_id}
- * @param data        this node's directory; holds {@code objects} and {@code safekeepers}
- * @param postgres    directory for what PostgreSQL touches, which its user can reach
+ * @param name        is shown as {@code worker_id}; a {@link Guest} has none
+ * @param data        this node's directory
+ * @param postgres    the directory for PostgreSQL's files, which its user can reach
  * @param safekeepers the Safekeepers that run here, if it has that role
  */
 public record NodeSettings(
@@ -25,7 +25,7 @@ public record NodeSettings(
         List<String> safekeepers,
         Doors doors,
         String idleTimeout,
-        Secrets secrets) {
+        PlatformAccess access) {
 
     /**
      * The ports that this node listens on; 0 means any free port.
@@ -46,13 +46,25 @@ public record NodeSettings(
         }
     }
 
+    /** A node either has secrets of its platform, or is a guest of {@code spg99 dev}. */
+    public sealed interface PlatformAccess {}
+
     /**
-     * @param masterKey      as at the node's start; encrypts the stored passwords. Empty but on control nodes
-     * @param apiKey         the bootstrap API key; empty but on control nodes
-     * @param systemTimeline of the system database
+     * A node of {@code spg99 node --roles} has one role, and uses the certificates and the objects of {@code dev}. The
+     * platform keeps no record of it, and gets no reports from it.
+     *
+     * @param objects the object storage of {@code dev}, if that is a directory
+     * @param tcpOnly whether its Safekeeper connects by TCP even where it finds a Unix socket
+     */
+    public record Guest(Path objects, boolean tcpOnly) implements PlatformAccess {}
+
+    /**
+     * @param masterKey      encrypts the stored passwords; only a control node has it, as it was at the node's start
+     * @param apiKey         the bootstrap API key; only a control node has it
+     * @param systemTimeline the timeline of the system database
      */
     @SuppressWarnings("ArrayRecordComponent") // a key, never compared
-    public record Secrets(byte[] masterKey, String apiKey, TimelineId systemTimeline) {
+    public record Secrets(byte[] masterKey, String apiKey, TimelineId systemTimeline) implements PlatformAccess {
 
         /** Every node has the random id of the system database's timeline, and no tenant is shown it. */
         ApiMark apiMark() {
@@ -65,11 +77,32 @@ public record NodeSettings(
         }
     }
 
+    boolean isGuest() {
+        return access instanceof Guest;
+    }
+
+    /** @throws IllegalStateException on a guest, whose roles need no secrets */
+    Secrets secrets() {
+        return switch (access) {
+            case Secrets secrets -> secrets;
+            case Guest _ -> throw new IllegalStateException("a guest of dev has no secrets");
+        };
+    }
+
+    /** Returns the directory of the object storage, which is used unless the settings name a bucket. */
+    Path objects() {
+        return access instanceof Guest guest ? guest.objects() : data.resolve("objects");
+    }
+
+    Path safekeeperDirectory(String id) {
+        return isGuest() ? data : data.resolve("safekeepers").resolve(id);
+    }
+
     public boolean has(Role role) {
         return member.roles().contains(role);
     }
 
-    /** Whether it has to do with databases as users see them; others serve those who have. */
+    /** Whether this node needs the catalog. The other roles know only timelines. */
     boolean knowsDatabases() {
         return has(Role.CONTROL) || has(Role.COMPUTE) || has(Role.GATEWAY);
     }

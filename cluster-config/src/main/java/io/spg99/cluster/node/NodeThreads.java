@@ -11,12 +11,18 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A node's threads for work that blocks. Nothing interrupts a call to a disk that hangs, so work that can hang for
  * different reasons shares no threads. An idle pool has no thread.
  */
 final class NodeThreads implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
+
+    private static final Duration LAST_STEPS_LIMIT = Duration.ofSeconds(5);
 
     private static final int POOL_THREADS = 32;
 
@@ -60,8 +66,16 @@ final class NodeThreads implements AutoCloseable {
         ofRoles.values().forEach(ExecutorService::shutdown);
     }
 
+    /** Waits, after {@link #close}, until the servers' last steps have ended. */
+    void awaitServers() {
+        Blocking.shutDown(
+                servers,
+                LAST_STEPS_LIMIT,
+                () -> LOG.warn("the cleanup of generations timed out, so processes or files may remain"));
+    }
+
     /** Each step gets a thread at once, because in a queue it would wait for the steps of servers that hang. */
-    static ExecutorService forServers() {
+    private static ExecutorService forServers() {
         return new ThreadPoolExecutor(
                 0,
                 MOST_SERVER_THREADS,

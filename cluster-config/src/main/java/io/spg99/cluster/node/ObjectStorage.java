@@ -2,7 +2,6 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.encryption.BucketKeyFile;
 import io.spg99.storage.encryption.CheckedStore;
 import io.spg99.storage.encryption.EncryptedStore;
@@ -61,11 +60,6 @@ public final class ObjectStorage {
             return Optional.of(new Mistake(KIND, "must be local or s3: kind=" + kind));
         }
         return kind.equals("s3") ? S3Mistakes.first(root) : Optional.empty();
-    }
-
-    /** For a process that serves no metrics. */
-    public static ObjectStore open(Config root, Path directory) throws IOException {
-        return open(root, directory, new CompositeMeterRegistry(), RequestObserver.NONE);
     }
 
     /**

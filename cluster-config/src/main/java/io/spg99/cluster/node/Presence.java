@@ -32,7 +32,7 @@ record Presence(long uid, long began, int revision, Stage stage, long since, Fac
     /**
      * What does not change during a run.
      *
-     * @param drainable   false for a part process of {@code dev}
+     * @param drainable   false for a guest of {@code dev}
      * @param gatewayPort 0 if it has no Gateway or does not say
      * @param zone        empty if it has none, or if the facts came from a release without zones
      */

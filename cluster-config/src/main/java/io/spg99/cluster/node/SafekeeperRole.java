@@ -7,6 +7,7 @@ import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
+import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -44,7 +45,7 @@ final class SafekeeperRole {
         LineageCuts cuts = LineageCuts.of(node.config());
         for (String name : settings.safekeepers()) {
             SafekeeperId id = new SafekeeperId(name);
-            Path directory = settings.data().resolve("safekeepers").resolve(name);
+            Path directory = settings.safekeeperDirectory(name);
             SafekeeperHome.requireRecovery(directory, settings.member().recovery());
             SafekeeperSettings safekeeper = new SafekeeperSettings(
                     id,
@@ -53,7 +54,7 @@ final class SafekeeperRole {
                     settings.doors().wal(),
                     settings.member().host(),
                     identity,
-                    PgReplicationConnection.behind(fence),
+                    connector(),
                     node.config().getBytes(SafekeeperSettings.MAX_WAL),
                     node.config().getBoolean(SafekeeperSettings.AT_ONCE),
                     group(),
@@ -67,6 +68,13 @@ final class SafekeeperRole {
                     "safekeeper-" + name,
                     OnFailure.END_NODE);
         }
+    }
+
+    private ReplicationConnection.Connector connector() {
+        ReplicationConnection.Connector fenced = PgReplicationConnection.behind(fence);
+        return node.settings().access() instanceof NodeSettings.Guest guest && guest.tcpOnly()
+                ? target -> fenced.open(target.byTcp())
+                : fenced;
     }
 
     CommitFence fence() {

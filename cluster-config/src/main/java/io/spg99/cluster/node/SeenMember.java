@@ -14,7 +14,7 @@ import org.apache.pekko.cluster.MemberStatus;
  * A member of the cluster, as this node sees it now. Pekko tells members only each other's roles and version, so the
  * name and the other facts travel as roles.
  *
- * @param named false for the part processes of {@code dev}, which are listed under their host and only while they run
+ * @param named false for the guests of {@code dev}, which are listed under their host and only while they run
  * @param uid   of its ActorSystem; each start has a new one
  * @param since when this node saw the stage or the reachability change, in milliseconds of the epoch
  */
@@ -23,7 +23,7 @@ record SeenMember(String name, boolean named, long uid, Facts facts, Stage stage
     private static final String NAME = "name=";
     private static final String GATEWAY_PORT = "gateway-port=";
 
-    /** A member with this role runs a {@link NodeRegistry}. The part processes of {@code dev} do not. */
+    /** A member with this role runs a {@link NodeRegistry}. The guests of {@code dev} do not. */
     private static final String DRAINABLE = "drainable";
 
     static List<String> rolesOfNode(String name) {

@@ -157,7 +157,7 @@ public final class SettingsFile {
         SettingsSyntax syntax = new SettingsSyntax(file);
         Config settings = syntax.parse();
         Variables.check(System.getenv(), settings, syntax::source);
-        Config defaults = Membership.common(ConfigFactory.empty());
+        Config defaults = withDefaults(ConfigFactory.empty());
         settings.entrySet().stream()
                 .sorted(Comparator.comparingInt(
                         entry -> entry.getValue().origin().lineNumber()))
@@ -321,9 +321,11 @@ public final class SettingsFile {
                 .orElseThrow(() -> new UserError(COMPUTE_PORTS + " " + PortRange.RULE));
     }
 
-    /** All that a node with this file has. */
+    /** Returns the user's settings, with the defaults of all that they leave out. */
     public static Config withDefaults(Config settings) {
-        return Membership.common(settings);
+        return settings.withFallback(ConfigFactory.parseResources("spg99.conf"))
+                .withFallback(ConfigFactory.defaultReference())
+                .resolve();
     }
 
     /**

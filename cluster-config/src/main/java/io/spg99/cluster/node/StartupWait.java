@@ -31,7 +31,7 @@ record StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<Str
     }
 
     /**
-     * @throws IllegalStateException if the cluster removes this node meanwhile
+     * @throws RemovedWhileStarting if the cluster removes this node meanwhile
      * @throws UserError if the start cannot succeed
      */
     void until(CompletableFuture<?> step, String explanation) {
@@ -42,7 +42,7 @@ record StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<Str
             throw new UserError(obstacle.join().strip().replaceAll("\\s*\\R\\s*", " "));
         }
         if (!step.isDone()) {
-            throw new IllegalStateException("the cluster removed this node while it was starting");
+            throw new RemovedWhileStarting();
         }
     }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /** Tracks the cluster's Safekeepers and Pageservers, on whichever nodes they run. */
 final class StorageDiscovery {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    private static final Logger LOG = LoggerFactory.getLogger(StorageDiscovery.class);
 
     private final NodeContext node;
     private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers(SafekeeperGroup.FIRST);

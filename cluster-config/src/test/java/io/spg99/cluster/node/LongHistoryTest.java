@@ -51,7 +51,7 @@ class LongHistoryTest {
                 new WalSource(id, "10.0.0.1", 6500, null),
                 SafekeeperId.ALL);
         Config config = ConfigFactory.parseString("pekko.actor.provider = local")
-                .withFallback(Membership.common(ConfigFactory.empty()))
+                .withFallback(SettingsFile.withDefaults(ConfigFactory.empty()))
                 .resolve();
         ActorSystem system = ActorSystem.create("history", config);
         try {

@@ -32,7 +32,7 @@ class MessageSizeTest {
     private static final int HEADER_BYTES = 4096;
 
     private static final Config CONFIG = ConfigFactory.parseString("pekko.actor.provider = local")
-            .withFallback(Membership.common(ConfigFactory.empty()))
+            .withFallback(SettingsFile.withDefaults(ConfigFactory.empty()))
             .resolve();
 
     private static Map<String, Bound> bounds;

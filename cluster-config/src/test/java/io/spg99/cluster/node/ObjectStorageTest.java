@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.storage.encryption.CheckedStore;
@@ -40,7 +41,7 @@ class ObjectStorageTest {
     void givenNothing_whenOpened_thenItIsTheDirectory() throws IOException {
         Config config = config("");
         assertTrue(ObjectStorage.isLocal(config));
-        ObjectStore store = ObjectStorage.open(config, directory);
+        ObjectStore store = open(config, directory);
         assertTrue(store.putIfAbsent("a/b", new byte[] {1}));
         assertArrayEquals(new byte[] {1}, Files.readAllBytes(directory.resolve("a/b")));
     }
@@ -95,7 +96,7 @@ class ObjectStorageTest {
                     kind = s3
                     s3 { endpoint = "http://127.0.0.1:%d", bucket = pages
                          access-key = key, secret-key = secret }""".formatted(server.getAddress().getPort()));
-            IOException e = assertThrows(IOException.class, () -> ObjectStorage.open(config, directory));
+            IOException e = assertThrows(IOException.class, () -> open(config, directory));
             assertTrue(String.valueOf(e.getMessage()).contains("If-None-Match"), e.getMessage());
         } finally {
             server.stop(0);
@@ -114,9 +115,13 @@ class ObjectStorageTest {
 
     @Test
     void givenSettingsThatAreWrong_whenOpened_thenTheErrorNamesTheSetting() {
-        IOException bucket = assertThrows(IOException.class, () -> ObjectStorage.open(config("kind = s3"), directory));
+        IOException bucket = assertThrows(IOException.class, () -> open(config("kind = s3"), directory));
         assertTrue(String.valueOf(bucket.getMessage()).contains("s3.bucket must be set"), bucket.getMessage());
-        IOException kind = assertThrows(IOException.class, () -> ObjectStorage.open(config("kind = ftp"), directory));
+        IOException kind = assertThrows(IOException.class, () -> open(config("kind = ftp"), directory));
         assertTrue(String.valueOf(kind.getMessage()).contains("kind=ftp"), kind.getMessage());
+    }
+
+    private static CheckedStore open(Config config, Path directory) throws IOException {
+        return ObjectStorage.open(config, directory, new SimpleMeterRegistry(), RequestObserver.NONE);
     }
 }

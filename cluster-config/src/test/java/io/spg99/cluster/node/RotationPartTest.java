@@ -142,7 +142,8 @@ class RotationPartTest {
     private static Catalog open(TestJournal postgres, StoredMasterKey key) throws SQLException {
         SecureRandom random = new SecureRandom();
         return Catalog.open(
-                CatalogSettings.from(Membership.common(ConfigFactory.empty()), postgres.url(), TestJournal.USER, ""),
+                CatalogSettings.from(
+                        SettingsFile.withDefaults(ConfigFactory.empty()), postgres.url(), TestJournal.USER, ""),
                 new MasterKey(key.key(), random),
                 random,
                 Clock.systemUTC());

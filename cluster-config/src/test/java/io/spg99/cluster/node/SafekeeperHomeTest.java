@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.cluster.dev.GuestDirectory;
 import io.spg99.cluster.input.UserError;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import java.io.IOException;
@@ -21,7 +22,8 @@ class SafekeeperHomeTest {
         SafekeeperHome.requireRecovery(root, recovery);
         Files.createFile(root.resolve("store.json"));
 
-        SafekeeperHome.requireRecovery(SafekeeperHome.open(root, new SafekeeperId("sk1")), recovery);
+        SafekeeperHome.requireRecovery(
+                GuestDirectory.ofSafekeeper(root, new SafekeeperId("sk1")).root(), recovery);
 
         assertTrue(assertThrows(UserError.class, () -> SafekeeperHome.requireRecovery(root, recovery + 1))
                 .toString()

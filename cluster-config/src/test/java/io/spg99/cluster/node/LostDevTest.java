@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Slow.Cluster
-class PartGuardianTest {
+class LostDevTest {
 
     private static final Config WITHOUT_DOWNING = ConfigFactory.parseMap(Map.of(
             "pekko.cluster.downing-provider-class", "",
@@ -52,33 +52,22 @@ class PartGuardianTest {
         public void heartbeat() {}
     }
 
-    private static final class NoListener implements PartGuardian.Listener {
-
-        @Override
-        public void joined() {}
-
-        @Override
-        public void failed() {}
-    }
-
     @RegisterExtension
     final TestMembers members = new TestMembers(WITHOUT_DOWNING);
 
     @Test
-    void givenAnotherMembersReportAboutTheComputeNode_thenThePartStaysUntilItMissesTheHeartbeatsItself() {
+    void givenAnotherMembersReportAboutTheComputeNode_thenTheGuestStaysUntilItMissesTheHeartbeatsItself() {
         ActorSystem<?> compute = members.join(Role.COMPUTE, Behaviors.empty());
         ActorSystem<?> other = members.join(Role.GATEWAY, Behaviors.empty());
-        ActorSystem<?> part =
-                members.join(Role.SAFEKEEPER, PartGuardian.create("sk1", Behaviors.empty(), new NoListener()));
-        CompletableFuture<?> ended = part.getWhenTerminated().toCompletableFuture();
+        ActorSystem<?> guest = members.join(Role.SAFEKEEPER, LostDev.watch());
+        CompletableFuture<?> ended = guest.getWhenTerminated().toCompletableFuture();
 
         report(other, compute);
-        Awaitility.await("the part has the report")
-                .until(() -> !Cluster.get(part).state().getUnreachable().isEmpty());
+        Awaitility.await("the guest has the report")
+                .until(() -> !Cluster.get(guest).state().getUnreachable().isEmpty());
 
-        assertThrows(
-                TimeoutException.class, () -> ended.get(PartGuardian.LONELY_LIMIT.toSeconds() + 3, TimeUnit.SECONDS));
-        report(part, compute);
+        assertThrows(TimeoutException.class, () -> ended.get(LostDev.LONELY_LIMIT.toSeconds() + 3, TimeUnit.SECONDS));
+        report(guest, compute);
         assertDoesNotThrow(() -> ended.get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 

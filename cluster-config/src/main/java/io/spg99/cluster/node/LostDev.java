@@ -5,7 +5,6 @@ import java.util.HashSet;
 import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -19,22 +18,19 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.apache.pekko.remote.FailureDetectorRegistry;
 
 /**
- * The guardian of a process that runs one part of the platform, such as a Safekeeper. It is the part's parent, and it
- * watches the cluster. When the nodes with Database actors are lost, they may have formed a new cluster. This actor then
- * ends its ActorSystem, as downing does, and {@link PartNode} joins again.
+ * Ends the ActorSystem of a guest of {@code spg99 dev} when {@code dev} is gone, so that the guest can join again. A
+ * {@code dev} that has restarted forms a new cluster, and Pekko lets no ActorSystem join twice.
  *
  * <pre>
  * on                                                does
- * this member is up                                 tells the listener
  * a node of role compute joined, or is back         stays
  * the last of them was removed, or is unreachable   begins to wait
  * waited for LONELY_LIMIT                           waits again if one of them answers heartbeats, and otherwise ends
- * the part ended                                    tells the listener, and ends
  * </pre>
  */
-final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
+final class LostDev extends AbstractBehavior<LostDev.Message> {
 
-    /** Longer than downing takes, so that a short silence does not make the part leave a working cluster. */
+    /** This is longer than downing takes, so that a short silence does not make a guest leave a working cluster. */
     static final Duration LONELY_LIMIT = Duration.ofSeconds(4);
 
     sealed interface Message {}
@@ -47,47 +43,20 @@ final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
         INSTANCE
     }
 
-    private final String name;
     private final TimerScheduler<Message> timers;
-    private final Listener listener;
-    private final UniqueAddress self;
 
-    /** Reachable members with Database actors; none before this member has joined. */
+    /** The reachable members with Database actors. The set is empty until this node has joined. */
     private final Set<UniqueAddress> others = new HashSet<>();
 
-    /** Called from an actor, so it must not block. */
-    interface Listener {
-        /** This process is a member of a cluster. */
-        void joined();
-
-        /** The part ended, which it never does by itself unless something is broken. */
-        void failed();
+    static Behavior<Message> watch() {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new LostDev(context, timers)));
     }
 
-    /**
-     * @param name of the part, as users see it
-     * @param part its directory locked and its ports bound
-     */
-    static Behavior<Message> create(String name, Behavior<?> part, Listener listener) {
-        return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new PartGuardian(context, timers, name, part, listener)));
-    }
-
-    private PartGuardian(
-            ActorContext<Message> context,
-            TimerScheduler<Message> timers,
-            String name,
-            Behavior<?> part,
-            Listener listener) {
+    private LostDev(ActorContext<Message> context, TimerScheduler<Message> timers) {
         super(context);
-        // The name is part of each log line, so it does not follow the name of the class.
-        context.setLoggerName("io.spg99.cluster.node.PartMember");
-        this.name = name;
+        context.setLoggerName(LostDev.class);
         this.timers = timers;
-        this.listener = listener;
         Cluster cluster = Cluster.get(context.getSystem());
-        this.self = cluster.selfMember().uniqueAddress();
-        context.watch(context.spawn(part, "part"));
         cluster.subscriptions()
                 .tell(Subscribe.create(
                         context.messageAdapter(ClusterEvent.MemberEvent.class, MemberChanged::new),
@@ -100,17 +69,14 @@ final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
 
     @Override
     public Receive<Message> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(Message.class, this::onMessage)
-                .onSignal(Terminated.class, this::onPartEnded)
-                .build();
+        return newReceiveBuilder().onMessage(Message.class, this::onMessage).build();
     }
 
     private Behavior<Message> onMessage(Message message) {
         return switch (message) {
             case MemberChanged changed -> onMember(changed.event());
             case ReachabilityChanged changed -> onReachability(changed.event());
-            case Lonely ignored -> onLonely();
+            case Lonely _ -> onLonely();
         };
     }
 
@@ -120,10 +86,6 @@ final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
             lost(member);
         } else if (event instanceof ClusterEvent.MemberUp) {
             seen(member);
-            if (member.uniqueAddress().equals(self)) {
-                getContext().getLog().info("part={} joined a cluster: self={}", name, member.address());
-                listener.joined();
-            }
         }
         return this;
     }
@@ -155,13 +117,14 @@ final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
             timers.startSingleTimer(Lonely.INSTANCE, Lonely.INSTANCE, LONELY_LIMIT);
             return this;
         }
-        getContext().getLog().info("part={} lost its cluster: no node that runs databases is left", name);
-        return Behaviors.stopped();
+        getContext().getLog().info("this node has lost its cluster: no node that runs databases is left");
+        getContext().getSystem().terminate();
+        return Behaviors.ignore();
     }
 
     /**
      * A node counts as unreachable until the members that reported it are downed, even if they have ended. Downing waits
-     * for a stable membership, so parts that left and joined again because of such a report would prevent it for ever.
+     * for a stable membership, so guests that left and joined again because of such a report would prevent it for ever.
      */
     private boolean hearsComputeNode() {
         var cluster = org.apache.pekko.cluster.Cluster.get(getContext().getSystem());
@@ -170,11 +133,5 @@ final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
                 .filter(member -> member.hasRole(Role.COMPUTE.word()))
                 .map(Member::address)
                 .anyMatch(address -> detector.isMonitoring(address) && detector.isAvailable(address));
-    }
-
-    private Behavior<Message> onPartEnded(Terminated ended) {
-        getContext().getLog().error("part={} stopped unexpectedly", name);
-        listener.failed();
-        return Behaviors.stopped();
     }
 }

@@ -171,7 +171,7 @@ final class ComputeRole {
                 storage.compute().orElseThrow().endedLogins(catalog.directory()::validLogins)::check);
         databases.host(
                 services.with(
-                                catalog.databases(),
+                                catalog.forDatabases(),
                                 new ColdStarts(node.resources().meters()),
                                 usage)
                         .with(history(systemTimeline.recovery())

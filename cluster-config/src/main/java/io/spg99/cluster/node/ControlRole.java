@@ -165,10 +165,11 @@ public final class ControlRole {
                 Optional.of(rotation),
                 Optional.of(unknownTimelines(catalog)));
         startApi(apiSettings(), services);
-        Reconciler reconciler = new Reconciler(catalog, databases);
+        Reconciler reconciler = new Reconciler(
+                catalog.databases(), catalog.subscribers(), catalog.sqlLogins(), catalog.apiKeys(), databases);
         reconciler.bindTo(node.resources().meters());
         reconciler.keepRunning(system, RECONCILE_INTERVAL);
-        JobWaker jobs = new JobWaker(catalog, databases, system, ClusterClock.CLOCK);
+        JobWaker jobs = new JobWaker(catalog.jobs(), databases, system, ClusterClock.CLOCK);
         jobs.metric().register(node.resources().meters());
         jobs.keepRunning();
         node.spawn(PatchGate.create(), "patch-gate", OnFailure.RESTART);

@@ -237,7 +237,7 @@ public final class Node {
             StartupWait wait)
             throws IOException {
         gaps.follow(catalog.clock());
-        discovery.pageservers().onCatalogOpen(catalog::requires);
+        discovery.pageservers().onCatalogOpen(catalog.formats()::requires);
         Metering metering = new Metering(catalog, gateway);
         ShardedDatabases databases = region.orElseGet(() -> ShardedDatabases.proxy(system));
         compute.ifPresent(role -> role.hostDatabases(databases, catalog, metering.usage(), drain));

@@ -82,7 +82,7 @@ final class NodeHealth implements Health {
 
     /** Pings the catalog, reads which builds are in use, and looks for stalls, until the node stops. */
     void watch(Catalog catalog, ShardedDatabases databases) {
-        RepeatedCheck ping = new RepeatedCheck(catalog::ping, this::onPinged);
+        RepeatedCheck ping = new RepeatedCheck(catalog.ping()::run, this::onPinged);
         ping.run();
         StallWatch.Ports ports = new StallWatch.Ports(
                 () -> catalogAnswers,

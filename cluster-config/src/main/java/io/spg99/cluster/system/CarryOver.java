@@ -1,7 +1,7 @@
 package io.spg99.cluster.system;
 
 import io.spg99.cluster.journal.JournalSchema;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Migrations;
 import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
@@ -89,7 +89,7 @@ public final class CarryOver {
 
     static void carry(Connection from, Connection system) throws IOException, SQLException {
         JournalSchema.createTables(system);
-        Catalog.migrateTo(Catalog.version(from), system);
+        Migrations.run(system, Migrations.version(from));
         system.setAutoCommit(false);
         try (Statement statement = system.createStatement()) {
             List<Table> tables = inOrder(tables(from));

@@ -3,9 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.map;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
-import java.sql.Array;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -16,9 +14,9 @@ import org.apache.pekko.Done;
 public final class AllowedAddressRows {
 
     private final Sql sql;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    AllowedAddressRows(Sql sql, TenantLogins logins) {
+    AllowedAddressRows(Sql sql, LoginCache logins) {
         this.sql = sql;
         this.logins = logins;
     }
@@ -32,7 +30,7 @@ public final class AllowedAddressRows {
     public CompletionStage<Map<String, List<String>>> of(List<String> databaseIds) {
         String select = "SELECT database_id, ranges FROM catalog.allowed_addresses WHERE database_id = ANY (?)";
         return sql.ofDatabases(databaseIds)
-                .transaction(connection -> map(connection, select, row -> ranges(row, 2), databaseIds));
+                .transaction(connection -> map(connection, select, row -> Queries.texts(row, 2), databaseIds));
     }
 
     public CompletionStage<Done> set(String databaseId, List<String> ranges) {
@@ -43,10 +41,5 @@ public final class AllowedAddressRows {
         update(connection, """
                 INSERT INTO catalog.allowed_addresses SELECT id, ? FROM catalog.database WHERE id = ?
                 ON CONFLICT (database_id) DO UPDATE SET ranges = excluded.ranges""", ranges, databaseId);
-    }
-
-    static List<String> ranges(ResultSet row, int column) throws SQLException {
-        Array array = row.getArray(column);
-        return array == null ? List.of() : List.of((String[]) array.getArray());
     }
 }

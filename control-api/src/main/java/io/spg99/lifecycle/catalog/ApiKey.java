@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.storage.fair.Requester;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -87,5 +88,10 @@ public record ApiKey(
     /** May do everything with what it sees. */
     public boolean mayAll() {
         return permissions.containsAll(EnumSet.allOf(Permission.class));
+    }
+
+    /** Returns the queue in which the key's requests wait for the catalog. The keys of one tenant share it. */
+    Requester requester() {
+        return Requester.of(tenantId.orElse(id));
     }
 }

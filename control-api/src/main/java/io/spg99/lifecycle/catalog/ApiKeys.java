@@ -232,7 +232,8 @@ public final class ApiKeys {
         String filter = "WHERE (? OR k.scope <> 'global')";
         String select = SELECT + filter + " ORDER BY k.created_at, k.id";
         String count = "SELECT count(*) FROM catalog.api_key k " + filter;
-        return sql.ofKey(reader).page(select, count, ApiKeys::key, limit, offset, reader.scope() == Scope.GLOBAL);
+        return sql.of(reader.requester())
+                .page(select, count, ApiKeys::key, limit, offset, reader.scope() == Scope.GLOBAL);
     }
 
     private static ApiKey key(ResultSet row) throws SQLException {

@@ -90,7 +90,8 @@ public final class AuditRows {
                 Optional.ofNullable(row.getString(2)),
                 Optional.ofNullable(row.getString(3)),
                 Optional.ofNullable(row.getString(4)));
-        return sql.ofKey(caller).one(NAMES, names, keyId, scopes, tenant, tenant, tenant, database, database, database);
+        return sql.of(caller.requester())
+                .one(NAMES, names, keyId, scopes, tenant, tenant, tenant, database, database, database);
     }
 
     /** Adds entries, or raises the count of those that are stored already. Repeating it is harmless. */
@@ -154,7 +155,8 @@ public final class AuditRows {
                 .andIfPresent("lower(body ->> 'action') = lower(?)", filter.action())
                 .andIfPresent("body ->> 'result' = ?", filter.result());
         String select = "SELECT id, at, tenant, body, count FROM catalog.audit" + wanted.where();
-        return sql.ofKey(reader).query(select + " ORDER BY id DESC LIMIT " + limit, AuditRows::json, wanted.values());
+        return sql.of(reader.requester())
+                .query(select + " ORDER BY id DESC LIMIT " + limit, AuditRows::json, wanted.values());
     }
 
     private static ObjectNode json(ResultSet row) throws SQLException {

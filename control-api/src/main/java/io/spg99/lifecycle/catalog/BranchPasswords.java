@@ -6,7 +6,6 @@ import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -18,15 +17,12 @@ import java.util.concurrent.CompletionStage;
  */
 public final class BranchPasswords {
 
-    static final SealedColumn SEALED = new SealedColumn(
-            "catalog.branch_password", "sealed_password", List.of("database_id"), row -> place(row.getFirst()));
-
     private final Sql sql;
     private final MasterKey masterKey;
     private final Secrets secrets;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    BranchPasswords(Sql sql, MasterKey masterKey, Secrets secrets, TenantLogins logins) {
+    BranchPasswords(Sql sql, MasterKey masterKey, Secrets secrets, LoginCache logins) {
         this.sql = sql;
         this.masterKey = masterKey;
         this.secrets = secrets;
@@ -47,7 +43,9 @@ public final class BranchPasswords {
                 .first(
                         "SELECT sealed_password FROM catalog.branch_password WHERE database_id = ?",
                         row -> new Credentials(
-                                database.roleName(), masterKey.open(row.getBytes(1), place(database.databaseId()))),
+                                database.roleName(),
+                                masterKey.open(
+                                        row.getBytes(1), SealedColumn.BRANCH_PASSWORD.placeOf(database.databaseId()))),
                         database.databaseId());
     }
 
@@ -66,14 +64,10 @@ public final class BranchPasswords {
             return Optional.empty();
         }
         String password = secrets.password();
-        byte[] sealed = masterKey.seal(connection, password, place(branch.databaseId()));
+        byte[] sealed = masterKey.seal(connection, password, SealedColumn.BRANCH_PASSWORD.placeOf(branch.databaseId()));
         String verifier = ofTenant.get().withPassword(password).toStored();
         return update(connection, command, sealed, verifier, branch.databaseId()) == 0
                 ? Optional.empty()
                 : Optional.of(new Credentials(branch.roleName(), password));
-    }
-
-    private static String place(String databaseId) {
-        return "branch/" + databaseId;
     }
 }

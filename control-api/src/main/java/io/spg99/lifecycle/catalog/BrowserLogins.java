@@ -117,7 +117,7 @@ public final class BrowserLogins {
         String word = secrets.id() + secrets.id();
         Instant now = clock.instant();
         String insert = "INSERT INTO catalog.login_link (hash, key_id, expires_at) VALUES (?, ?, ?)";
-        return sql.ofKey(key).transaction(connection -> {
+        return sql.of(key.requester()).transaction(connection -> {
             update(connection, "DELETE FROM catalog.login_link WHERE expires_at < ?", now);
             update(connection, insert, Secrets.hash(word), key.id(), now.plus(LINK));
             return word;

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
-/** What was asked for contradicts what is there; the message says how, for users. */
+/** A request contradicts what the catalog has. The message explains that to the user. */
 public final class CatalogConflict extends RuntimeException {
 
     private final String[] mentions;
@@ -9,6 +9,11 @@ public final class CatalogConflict extends RuntimeException {
     public CatalogConflict(String message, String... mentions) {
         super(message);
         this.mentions = mentions.clone();
+    }
+
+    public static CatalogConflict nameTaken(String name) {
+        return new CatalogConflict(
+                "a database named \"" + name + "\" already exists in this tenant: choose another name");
     }
 
     public String[] mentions() {

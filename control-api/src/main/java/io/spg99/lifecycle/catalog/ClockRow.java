@@ -53,7 +53,7 @@ public final class ClockRow {
             }
             DeletionTime next = last.at(now).trustingOldGaps(longestDoubt);
             update(connection, WRITE, Json.write(next));
-            MeterRows.writeHeartbeat(connection, now);
+            writeHeartbeat(connection, now);
             return next;
         });
     }
@@ -81,5 +81,12 @@ public final class ClockRow {
     private static Optional<DeletionTime> read(Connection connection) throws SQLException {
         return first(connection, "SELECT seen FROM catalog.clock", TEXT)
                 .map(json -> Json.read(json, DeletionTime.class));
+    }
+
+    /** The row has the form of a batch, so the caller's transaction counts as a routine commit. */
+    static void writeHeartbeat(Connection connection, Instant now) throws SQLException {
+        update(connection, """
+                INSERT INTO catalog.usage_writer (id, batch, at) VALUES ('heartbeat', 0, ?)
+                ON CONFLICT (id) DO UPDATE SET at = excluded.at""", now);
     }
 }

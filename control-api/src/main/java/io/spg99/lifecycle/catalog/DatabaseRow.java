@@ -2,6 +2,9 @@ package io.spg99.lifecycle.catalog;
 
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Json;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -19,6 +22,26 @@ public record DatabaseRow(
         Instant createdAt,
         boolean deleting,
         boolean hidden) {
+
+    /** With a join, the planner would read all tenants for one page of databases. */
+    private static final String COLUMNS = "SELECT d.id, d.spec, d.state, d.view, d.created_at, d.name,"
+            + " (SELECT deleting FROM catalog.tenant WHERE id = d.tenant_id) AS deleting";
+
+    /** This query includes the hidden rows. */
+    static final String SELECT = COLUMNS + " FROM catalog.database d ";
+
+    static final String SELECT_LISTED = COLUMNS + " FROM catalog.listed_database d ";
+
+    static DatabaseRow read(ResultSet row) throws SQLException {
+        String view = row.getString("view");
+        return new DatabaseRow(
+                Json.read(row.getString("spec"), DatabaseSpec.class),
+                row.getString("state"),
+                view == null ? Optional.empty() : Optional.of(Json.read(view, DatabaseView.class)),
+                row.getTimestamp("created_at").toInstant(),
+                row.getBoolean("deleting"),
+                row.getString("name") == null);
+    }
 
     /** Returns the time of the deletion that the last view has. A row that is not hidden has it until its actor is undeleted. */
     public Optional<Instant> deletedAt() {

@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.NUMBER;
-import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.batch;
 import static io.spg99.lifecycle.catalog.Queries.exists;
 import static io.spg99.lifecycle.catalog.Queries.first;
@@ -12,15 +11,8 @@ import static io.spg99.lifecycle.catalog.Queries.update;
 import static io.spg99.lifecycle.catalog.Queries.updateUnique;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.LoginScope;
-import io.spg99.compute.job.JobObstacle;
-import io.spg99.compute.log.LogLine;
-import io.spg99.compute.statement.StatementFigures;
-import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
@@ -28,11 +20,9 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.storage.thread.Delay;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,24 +34,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 
 /** The catalog's table of databases, with their tenants and their last reported state. */
-public final class DatabaseRows implements DatabaseCatalog {
-
-    /** With a join, the planner would read all tenants for one page of databases. */
-    private static final String COLUMNS = "SELECT d.id, d.spec, d.state, d.view, d.created_at, d.name,"
-            + " (SELECT deleting FROM catalog.tenant WHERE id = d.tenant_id) AS deleting";
-
-    /** Includes the hidden rows. */
-    static final String SELECT = COLUMNS + " FROM catalog.database d ";
-
-    private static final String SELECT_LISTED = COLUMNS + " FROM catalog.listed_database d ";
+public final class DatabaseRows {
 
     private final Sql sql;
     private final Clock clock;
-    private final TenantLogins logins;
+    private final LoginCache logins;
     private final BranchPasswords passwords;
-    private final EventRows events;
-    private final LogRows logs;
-    private final StatementRows statements;
     private final JobRows jobs;
     private final Batches<Projection> projections;
 
@@ -72,22 +50,12 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     private record Projection(DatabaseView view, long sequence, OperationReport operations) {}
 
-    DatabaseRows(
-            Sql sql,
-            Clock clock,
-            TenantLogins logins,
-            BranchPasswords passwords,
-            EventRows events,
-            LogRows logs,
-            StatementRows statements) {
-        this.passwords = passwords;
-        this.events = events;
-        this.logs = logs;
-        this.statements = statements;
+    DatabaseRows(Sql sql, Clock clock, LoginCache logins, BranchPasswords passwords, JobRows jobs) {
         this.sql = sql;
         this.clock = clock;
         this.logins = logins;
-        this.jobs = new JobRows(sql, clock);
+        this.passwords = passwords;
+        this.jobs = jobs;
         this.projections = new Batches<>(sql, DatabaseRows::project);
     }
 
@@ -135,7 +103,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     /** @param further writes further rows of the new database, in the same transaction */
     private CompletionStage<Done> insert(DatabaseSpec spec, List<String> allowedAddresses, Sql.Change further) {
         return logins.change(sql.ofTenant(spec.tenantId()), connection -> {
-            if (!SiblingRows.MAINTENANCE.contains(spec.name())) {
+            if (!MaintenanceDatabases.NAMES.contains(spec.name())) {
                 Plan.checkRoom(connection, "database");
             }
             String tenant = "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE";
@@ -144,7 +112,7 @@ public final class DatabaseRows implements DatabaseCatalog {
             }
             updateUnique(
                     connection,
-                    () -> nameTaken(spec.name()),
+                    () -> CatalogConflict.nameTaken(spec.name()),
                     "INSERT INTO catalog.database (id, tenant_id, name, spec, state, generation, created_at)"
                             + " VALUES (?, ?, ?, ?::jsonb, ?, 1, ?)",
                     spec.databaseId(),
@@ -174,11 +142,6 @@ public final class DatabaseRows implements DatabaseCatalog {
         });
     }
 
-    public static CatalogConflict nameTaken(String name) {
-        return new CatalogConflict(
-                "a database named \"" + name + "\" already exists in this tenant: choose another name");
-    }
-
     /**
      * Gives a database the name {@code to}, and frees {@code from}. Its actor must be told next; until its view has the
      * new name, the {@link Reconciler} does that too. Fails with {@link CatalogConflict} if the name is taken, or if the
@@ -189,7 +152,8 @@ public final class DatabaseRows implements DatabaseCatalog {
                 UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
                 WHERE id = ? AND name IN (?, ?)""";
         return logins.change(sql.ofDatabase(databaseId), connection -> {
-            if (updateUnique(connection, () -> nameTaken(to), rename, to, to, databaseId, from, to) == 0) {
+            if (updateUnique(connection, () -> CatalogConflict.nameTaken(to), rename, to, to, databaseId, from, to)
+                    == 0) {
                 throw new CatalogConflict("another request has renamed or deleted \"" + from + "\"");
             }
             UsageRows.rename(connection, databaseId, to);
@@ -202,7 +166,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     /**
-     * Oldest first.
+     * Lists a tenant's databases, oldest first.
      *
      * @param parent lists only the branches whose parent has this id or had this name
      * @param branchKey lists only the branches that belong to this key
@@ -223,12 +187,12 @@ public final class DatabaseRows implements DatabaseCatalog {
                 "d.id IN (SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?)",
                 key.name(),
                 key.parent().map(ApiKey.Parent::id).orElse("")));
-        String select = SELECT_LISTED + wanted.where() + " ORDER BY d.created_at, d.id LIMIT ? OFFSET ?";
+        String select = DatabaseRow.SELECT_LISTED + wanted.where() + " ORDER BY d.created_at, d.id LIMIT ? OFFSET ?";
         String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
         boolean all = wanted.values().length == 1;
         return sql.ofTenant(tenantId)
                 .transaction(connection -> new Page<>(
-                        queryPlannedEachTime(connection, select, DatabaseRows::row, wanted.values(limit, offset)),
+                        queryPlannedEachTime(connection, select, DatabaseRow::read, wanted.values(limit, offset)),
                         all
                                 ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
                                 : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
@@ -239,7 +203,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
         String where = "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1";
         return sql.ofTenant(tenantId)
-                .first(SELECT_LISTED + where, DatabaseRows::row, tenantId, nameOrId, nameOrId, nameOrId);
+                .first(DatabaseRow.SELECT_LISTED + where, DatabaseRow::read, tenantId, nameOrId, nameOrId, nameOrId);
     }
 
     /** Returns the name of each of these databases that exists, by its id. */
@@ -301,11 +265,12 @@ public final class DatabaseRows implements DatabaseCatalog {
         });
     }
 
-    /** Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without
+    /**
+     * Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without
      * a retention was written by an earlier release, which did not archive the end of the WAL.
      */
     CompletionStage<List<DatabaseRow>> unsettled(String afterId, int limit) {
-        String select = SELECT + """
+        String select = DatabaseRow.SELECT + """
                 WHERE d.id > ? AND d.id = ANY (ARRAY(
                     SELECT id FROM catalog.listed_database WHERE state <> 'stopped' AND state <> 'error'
                     UNION ALL
@@ -327,85 +292,14 @@ public final class DatabaseRows implements DatabaseCatalog {
             return query(
                     connection,
                     select,
-                    DatabaseRows::row,
+                    DatabaseRow::read,
                     afterId,
                     clock.instant().toString(),
                     limit);
         });
     }
 
-    /** Returns the ids of the databases that have an enabled subscription, in their order after {@code afterId}. */
-    CompletionStage<List<String>> subscribers(String afterId, int limit) {
-        return sql.query("""
-                SELECT id FROM catalog.subscriber JOIN catalog.listed_database ON id = database_id
-                WHERE database_id > ? ORDER BY database_id LIMIT ?""", TEXT, afterId, limit);
-    }
-
-    /** Returns the name of one of the tenant's databases that has a subscription with a source. */
-    public CompletionStage<Optional<String>> firstSubscriberOf(String tenantId) {
-        return sql.first("""
-                SELECT name FROM catalog.listed_database
-                WHERE tenant_id = ? AND view ->> 'state' <> 'deleting' AND (view -> 'subscriptions' -> 0 IS NOT NULL
-                    OR id IN (SELECT database_id FROM catalog.subscriber))
-                ORDER BY name LIMIT 1""", TEXT, tenantId);
-    }
-
-    /** Returns whether a database has an enabled subscription. */
-    public CompletionStage<Boolean> isSubscriber(String databaseId) {
-        return sql.ofDatabase(databaseId)
-                .first("SELECT database_id FROM catalog.subscriber WHERE database_id = ?", TEXT, databaseId)
-                .thenApply(Optional::isPresent);
-    }
-
-    @Override
-    public CompletionStage<Done> subscribed(String databaseId, boolean subscribed) {
-        String change = subscribed
-                ? "INSERT INTO catalog.subscriber SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING"
-                : "DELETE FROM catalog.subscriber WHERE database_id = ?";
-        return sql.ofDatabase(databaseId).update(change, databaseId);
-    }
-
-    public JobRows jobs() {
-        return jobs;
-    }
-
-    @Override
-    public CompletionStage<Done> nextJob(String databaseId, int generation, long report, Optional<Instant> time) {
-        return jobs.save(databaseId, generation, report, time);
-    }
-
-    @Override
-    public CompletionStage<Done> jobsUnreadable(String databaseId, int generation, long report) {
-        return jobs.markUnreadable(databaseId, generation, report);
-    }
-
-    @Override
-    public CompletionStage<Done> jobObstacle(String databaseId, Optional<JobObstacle> obstacle) {
-        return jobs.saveObstacle(databaseId, obstacle);
-    }
-
-    @Override
-    public CompletionStage<Done> jobsInDoubt(String databaseId, int generation) {
-        return jobs.markInDoubt(databaseId, generation);
-    }
-
-    @Override
-    public CompletionStage<Boolean> hasJobs(List<String> databaseIds) {
-        return jobs.of(databaseIds).thenApply(times -> !times.isEmpty());
-    }
-
-    static DatabaseRow row(ResultSet row) throws SQLException {
-        String view = row.getString("view");
-        return new DatabaseRow(
-                Json.read(row.getString("spec"), DatabaseSpec.class),
-                row.getString("state"),
-                view == null ? Optional.empty() : Optional.of(Json.read(view, DatabaseView.class)),
-                row.getTimestamp("created_at").toInstant(),
-                row.getBoolean("deleting"),
-                row.getString("name") == null);
-    }
-
-    @Override
+    /** Stores a view and its operations, unless the catalog has a view with a higher sequence number. */
     public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
         sql.noteOwner(view.id(), view.tenant());
         Projection projection = new Projection(view, sequence, operations);
@@ -456,77 +350,7 @@ public final class DatabaseRows implements DatabaseCatalog {
         }
     }
 
-    @Override
-    public CompletionStage<Done> announce(DatabaseChange change) {
-        return events.add(change);
-    }
-
-    @Override
-    public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
-        return noted(RoleLogins.write(sql, databaseId, scope, known)).thenApply(changed -> Done.getInstance());
-    }
-
-    @Override
-    public CompletionStage<Done> replaceLogins(String databaseId, String sourceId, List<GenerationEvent.Login> known) {
-        return notedEverywhere(RoleLogins.replace(sql, databaseId, sourceId, known));
-    }
-
-    @Override
-    public CompletionStage<Done> keepLogins(String databaseId, List<GenerationEvent.Login> restored) {
-        return notedEverywhere(RoleLogins.keep(sql, databaseId, restored));
-    }
-
-    @Override
-    public CompletionStage<List<GenerationEvent.Login>> keptLoginsOf(String databaseId) {
-        return RoleLogins.readWithParked(sql, databaseId);
-    }
-
-    private CompletionStage<Done> notedEverywhere(CompletionStage<Boolean> write) {
-        return noted(write)
-                .thenCompose(changed -> changed ? logins.expiredEverywhere() : completedStage(Done.getInstance()));
-    }
-
-    /** @param write says whether any login has changed */
-    private CompletionStage<Boolean> noted(CompletionStage<Boolean> write) {
-        return write.whenComplete((changed, failure) -> {
-            if (failure != null || changed) {
-                logins.written(failure);
-            }
-        });
-    }
-
-    @Override
-    public CompletionStage<List<GenerationEvent.Login>> loginsOf(String databaseId) {
-        return RoleLogins.read(sql, databaseId);
-    }
-
-    @Override
-    public CompletionStage<List<GenerationEvent.Login>> ownLoginsOf(String databaseId) {
-        return RoleLogins.readOwn(sql, databaseId);
-    }
-
-    @Override
-    public CompletionStage<List<GenerationEvent.Login>> sharedLoginsOf(String databaseId) {
-        return sharedLoginsByIdOf(databaseId)
-                .thenApply(byId -> List.copyOf(byId.orElse(Map.of()).values()));
-    }
-
-    @Override
-    public CompletionStage<Optional<Map<String, GenerationEvent.Login>>> sharedLoginsByIdOf(String databaseId) {
-        return SharedRoleRows.logins(sql, databaseId);
-    }
-
-    @Override
-    public void logged(String databaseId, List<LogLine> lines) {
-        logs.add(databaseId, lines);
-    }
-
-    @Override
-    public CompletionStage<Done> executed(String databaseId, List<StatementFigures> executed) {
-        return statements.add(databaseId, executed);
-    }
-
-    @Override
+    /** Removes a deleted database. Repeating it is harmless. */
     public CompletionStage<Done> remove(String databaseId) {
         CompletionStage<Done> purged = logins.change(sql.ofDatabase(databaseId), connection -> {
             Tenants.lockOwnerOf(connection, databaseId);

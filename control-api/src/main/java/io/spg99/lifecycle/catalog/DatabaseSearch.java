@@ -118,9 +118,9 @@ public final class DatabaseSearch {
     private static List<DatabaseRow> rows(
             Connection connection, Question question, Conditions wanted, int limit, long offset) throws SQLException {
         String order = " ORDER BY " + order(question);
-        String select = DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
+        String select = DatabaseRow.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
                 + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
-        return queryPlannedEachTime(connection, select, DatabaseRows::row, wanted.values(limit, offset));
+        return queryPlannedEachTime(connection, select, DatabaseRow::read, wanted.values(limit, offset));
     }
 
     /** An index serves a descending order only without {@code NULLS LAST}. */

@@ -38,9 +38,9 @@ public final class DeletedRows {
             Optional<String> tenantId, Optional<String> tenant, Optional<String> database, Optional<String> search) {}
 
     private final Sql sql;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    DeletedRows(Sql sql, TenantLogins logins) {
+    DeletedRows(Sql sql, LoginCache logins) {
         this.sql = sql;
         this.logins = logins;
     }
@@ -73,10 +73,10 @@ public final class DeletedRows {
                 .andIfPresent(
                         "strpos(lower(concat(d.spec ->> 'tenant', '/', d.spec ->> 'name')), lower(?)) > 0",
                         filter.search());
-        String select = DatabaseRows.SELECT + wanted.where() + NEWEST_FIRST;
+        String select = DatabaseRow.SELECT + wanted.where() + NEWEST_FIRST;
         String count = "SELECT count(*) FROM catalog.database d" + wanted.where();
         return sql.ofTenant(filter.tenantId().orElse(""))
-                .page(select, count, DatabaseRows::row, limit, offset, wanted.values());
+                .page(select, count, DatabaseRow::read, limit, offset, wanted.values());
     }
 
     /** Returns the IDs of a tenant's hidden databases. */
@@ -113,7 +113,7 @@ public final class DeletedRows {
      */
     public CompletionStage<Done> undelete(DatabaseRow deleted, DatabaseSpec names) {
         return logins.change(sql.ofTenant(names.tenantId()), connection -> {
-            if (!SiblingRows.MAINTENANCE.contains(names.name())) {
+            if (!MaintenanceDatabases.NAMES.contains(names.name())) {
                 Plan.checkRoom(connection, "database");
             }
             if (deleted.deleting()) {
@@ -135,8 +135,8 @@ public final class DeletedRows {
     }
 
     private static void requireUnchanged(Connection connection, DatabaseRow seen) throws SQLException {
-        String select = DatabaseRows.SELECT + "WHERE d.id = ? AND d.view ->> 'purge_at' IS NOT NULL FOR UPDATE OF d";
-        boolean same = query(connection, select, DatabaseRows::row, seen.spec().databaseId()).stream()
+        String select = DatabaseRow.SELECT + "WHERE d.id = ? AND d.view ->> 'purge_at' IS NOT NULL FOR UPDATE OF d";
+        boolean same = query(connection, select, DatabaseRow::read, seen.spec().databaseId()).stream()
                 .anyMatch(now -> now.hidden()
                         && now.deleting() == seen.deleting()
                         && now.spec().tenant().equals(seen.spec().tenant())

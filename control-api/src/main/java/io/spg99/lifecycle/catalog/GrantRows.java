@@ -8,6 +8,7 @@ import static io.spg99.lifecycle.catalog.Queries.update;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.storage.fair.Requester;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -25,6 +26,9 @@ import java.util.stream.Collectors;
 
 /** The table of grants. A change or a deletion revokes the grant's keys in the same transaction. */
 public final class GrantRows {
+
+    /** Anybody can try to sign in, so all sign-ins together get one turn in the catalog's queue. */
+    static final Requester SIGN_INS = Requester.of("sign-ins");
 
     /** Each sign-in of a person reads all grants of the provider. */
     static final int MOST_GRANTS = 1_000;
@@ -48,9 +52,9 @@ public final class GrantRows {
     private final Sql sql;
     private final Secrets secrets;
     private final Clock clock;
-    private final TenantLogins directory;
+    private final LoginCache directory;
 
-    GrantRows(Sql sql, Secrets secrets, Clock clock, TenantLogins directory) {
+    GrantRows(Sql sql, Secrets secrets, Clock clock, LoginCache directory) {
         this.sql = sql;
         this.secrets = secrets;
         this.clock = clock;
@@ -181,7 +185,7 @@ public final class GrantRows {
     }
 
     public CompletionStage<Optional<Grant>> find(String name) {
-        return sql.of(SignIns.REQUESTER).transaction(connection -> find(connection, name));
+        return sql.of(SIGN_INS).transaction(connection -> find(connection, name));
     }
 
     private static Optional<Grant> find(Connection connection, String name) throws SQLException {
@@ -196,13 +200,13 @@ public final class GrantRows {
     /** Returns the grants that a token of this provider can match, by name. */
     public CompletionStage<List<Grant>> of(String provider) {
         String select = SELECT + "WHERE g.provider = ? AND t.deleting IS NOT TRUE ORDER BY g.name";
-        return sql.of(SignIns.REQUESTER).query(select, GrantRows::grant, provider);
+        return sql.of(SIGN_INS).query(select, GrantRows::grant, provider);
     }
 
     /** Lists grants by name. Only a global key sees the global ones. */
     public CompletionStage<Page<Grant>> list(ApiKey reader, int limit, long offset) {
         String filter = "WHERE (? OR g.scope <> 'global')";
-        return sql.ofKey(reader)
+        return sql.of(reader.requester())
                 .page(
                         SELECT + filter + " ORDER BY g.name",
                         "SELECT count(*) FROM catalog.sign_in_grant g " + filter,

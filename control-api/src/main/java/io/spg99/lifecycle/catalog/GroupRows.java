@@ -64,8 +64,8 @@ public final class GroupRows {
 
     /** Returns the group's databases in the order of their ids, after {@code afterId}. */
     public CompletionStage<List<DatabaseRow>> databases(SafekeeperGroup group, String afterId, int limit) {
-        String select = DatabaseRows.SELECT + "WHERE " + GROUP + " = ? AND d.id > ? ORDER BY d.id LIMIT ?";
-        return sql.query(select, DatabaseRows::row, group.number(), afterId, limit);
+        String select = DatabaseRow.SELECT + "WHERE " + GROUP + " = ? AND d.id > ? ORDER BY d.id LIMIT ?";
+        return sql.query(select, DatabaseRow::read, group.number(), afterId, limit);
     }
 
     /** Records that the group is about to get a database, so that health misses it from then on. */

@@ -40,7 +40,7 @@ public final class ImportRows {
             SELECT d.*, (SELECT error FROM catalog.unfinished_import WHERE database_id = d.id) FROM (%s) d
             WHERE d.state <> 'deleting' AND d.id IN (
                 SELECT database_id FROM catalog.unfinished_import WHERE status = 'following' AND source LIKE '%%%s')
-            ORDER BY d.id""".formatted(DatabaseRows.SELECT, UnfinishedImport.FOLLOW_SUFFIX);
+            ORDER BY d.id""".formatted(DatabaseRow.SELECT, UnfinishedImport.FOLLOW_SUFFIX);
 
     /** @param error why no change arrives */
     public record Follower(DatabaseRow database, Optional<String> error) {}
@@ -48,9 +48,9 @@ public final class ImportRows {
     private final AtomicBoolean hasNewFollower = new AtomicBoolean();
     private final Sql sql;
     private final Clock clock;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    ImportRows(Sql sql, Clock clock, TenantLogins logins) {
+    ImportRows(Sql sql, Clock clock, LoginCache logins) {
         this.sql = sql;
         this.clock = clock;
         this.logins = logins;
@@ -121,7 +121,7 @@ public final class ImportRows {
 
     public CompletionStage<List<Follower>> followers() {
         return sql.query(
-                FOLLOWERS, row -> new Follower(DatabaseRows.row(row), Optional.ofNullable(row.getString("error"))));
+                FOLLOWERS, row -> new Follower(DatabaseRow.read(row), Optional.ofNullable(row.getString("error"))));
     }
 
     /** Stores or removes the error of an import, unless it has stopped having the status {@code following}. */

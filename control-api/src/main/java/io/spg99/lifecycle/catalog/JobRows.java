@@ -158,6 +158,11 @@ public final class JobRows {
                 .thenApply(rows -> rows.stream().collect(Collectors.toMap(Due::databaseId, Due::at)));
     }
 
+    /** Returns whether one of these databases is known to have an active job. */
+    public CompletionStage<Boolean> hasAny(List<String> databaseIds) {
+        return of(databaseIds).thenApply(times -> !times.isEmpty());
+    }
+
     /** Returns the databases whose jobs are on and due, in the order of their times from {@code after} on. */
     CompletionStage<List<Due>> due(Due after, int limit) {
         return sql.query(

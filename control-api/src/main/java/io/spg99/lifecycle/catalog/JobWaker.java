@@ -38,8 +38,8 @@ public final class JobWaker {
     private final Clock clock;
     private final BlockedJobsMetric blocked = new BlockedJobsMetric();
 
-    public JobWaker(Catalog catalog, Databases databases, ActorSystem<?> system, Clock clock) {
-        this.rows = catalog.databases().jobs();
+    public JobWaker(JobRows rows, Databases databases, ActorSystem<?> system, Clock clock) {
+        this.rows = rows;
         this.databases = databases;
         this.system = system;
         this.clock = clock;

@@ -3,13 +3,11 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
-import io.spg99.storage.time.ClusterClock;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** What requests with an {@code Idempotency-Key} were answered, for a day: one that comes again gets the same, and does nothing. */
 public final class KeptAnswers {
 
-    private static final Duration KEPT = Duration.ofDays(1);
+    private static final Duration KEPT = SealedColumn.ANSWER_LIFETIME;
 
     /** Longer than any request runs: its node has died, and the next one may begin anew. */
     private static final Duration ABANDONED = Duration.ofMinutes(1);
@@ -42,17 +40,6 @@ public final class KeptAnswers {
         record Different() implements Begun {}
 
         record Answered(int status, String body) implements Begun {}
-    }
-
-    static final SealedColumn SEALED = new SealedColumn(
-            "catalog.answer",
-            "sealed_body",
-            List.of("key_id", "idempotency_key"),
-            row -> place(row.get(0), row.get(1)));
-
-    /** Selects the rows that a request can still get. Older ones stay until the next request removes them. */
-    static String unexpired() {
-        return "begun_at >= '%s'".formatted(ClusterClock.now().minus(KEPT));
     }
 
     private static final String OF_REQUEST = " WHERE key_id = ? AND idempotency_key = ?";
@@ -89,8 +76,9 @@ public final class KeptAnswers {
         String insert = "INSERT INTO catalog.answer (key_id, idempotency_key, request, begun_at, status)"
                 + " VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
         String select = "SELECT request = ?, status, sealed_body, begun_at FROM catalog.answer" + OF_REQUEST;
-        Queries.Reader<Begun> before = row -> before(row, place(key.id(), idempotencyKey), now.minus(longest));
-        return sql.ofKey(key).transaction(connection -> {
+        Queries.Reader<Begun> before =
+                row -> before(row, SealedColumn.ANSWER.placeOf(key.id(), idempotencyKey), now.minus(longest));
+        return sql.of(key.requester()).transaction(connection -> {
             update(connection, clean, ClockRow.at(connection, now).ago(KEPT), now.minus(ABANDONED));
             if (update(connection, insert, key.id(), idempotencyKey, hash, now, status) == 1) {
                 return new Begun.First();
@@ -121,26 +109,23 @@ public final class KeptAnswers {
         Instant now = clock.instant();
         String select =
                 "SELECT true, status, sealed_body, begun_at FROM catalog.answer" + OF_REQUEST + " AND begun_at >= ?";
-        Queries.Reader<Begun> before = row -> before(row, place(key.id(), idempotencyKey), now.minus(longest));
-        return sql.ofKey(key)
+        Queries.Reader<Begun> before =
+                row -> before(row, SealedColumn.ANSWER.placeOf(key.id(), idempotencyKey), now.minus(longest));
+        return sql.of(key.requester())
                 .transaction(
                         connection -> first(connection, select, before, key.id(), idempotencyKey, now.minus(KEPT)));
     }
 
-    private static String place(String keyId, String idempotencyKey) {
-        return keyId + " " + idempotencyKey;
-    }
-
     public CompletionStage<Done> finish(ApiKey key, String idempotencyKey, int status, String body) {
         String finish = "UPDATE catalog.answer SET status = ?, sealed_body = ?" + OF_REQUEST;
-        return sql.ofKey(key).change(connection -> {
-            byte[] sealed = masterKey.seal(connection, body, place(key.id(), idempotencyKey));
+        return sql.of(key.requester()).change(connection -> {
+            byte[] sealed = masterKey.seal(connection, body, SealedColumn.ANSWER.placeOf(key.id(), idempotencyKey));
             update(connection, finish, status, sealed, key.id(), idempotencyKey);
         });
     }
 
     /** It failed for a reason that may pass: who sends it again is the first. */
     public CompletionStage<Done> forget(ApiKey key, String idempotencyKey) {
-        return sql.ofKey(key).update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
+        return sql.of(key.requester()).update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
     }
 }

@@ -37,9 +37,9 @@ public final class KeyBranches {
     }
 
     private final Sql sql;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    KeyBranches(Sql sql, TenantLogins logins) {
+    KeyBranches(Sql sql, LoginCache logins) {
         this.sql = sql;
         this.logins = logins;
     }

@@ -28,10 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoginQuery {
 
-    /** A condition on a shared role's definition. */
-    static final String CAN_LOG_IN =
-            "definition ->> 'login' = 'true' AND starts_with(definition ->> 'password', 'SCRAM-SHA-256$')";
-
     private static final String IS_VALID =
             "coalesce((definition ->> 'valid_until')::timestamp > asked.now AT TIME ZONE 'UTC', true)";
 
@@ -45,7 +41,7 @@ final class LoginQuery {
              WHERE l.way = %1$d AND first.id = split_part(l.role_id, '/', 1)) AS of_first,
             ARRAY(SELECT DISTINCT coalesce(array_to_string(a.ranges, ','), '')
                   FROM catalog.role_share s LEFT JOIN catalog.allowed_addresses a USING (database_id)
-                  WHERE l.way = %1$d AND s.role_id = l.role_id) AS of_all""".formatted(SharedRoleRows.number(Way.LISTED));
+                  WHERE l.way = %1$d AND s.role_id = l.role_id) AS of_all""".formatted(DatabaseRoleView.number(Way.LISTED));
 
     private static final String NO_FACTS = """
             NULL AS rank, NULL AS way, NULL AS has_rival, NULL AS createdb, NULL AS createrole, NULL AS is_member,
@@ -152,10 +148,10 @@ final class LoginQuery {
                         KeyBranches.IS_OUTDATED,
                         comparison,
                         DATABASE,
-                        CAN_LOG_IN + " AND " + IS_VALID,
+                        DatabaseRoleView.CAN_LOG_IN + " AND " + IS_VALID,
                         FACTS,
                         NO_FACTS,
-                        SharedRoleRows.number(Way.LISTED),
+                        DatabaseRoleView.number(Way.LISTED),
                         MOST_CANDIDATES,
                         Kind.TENANT_USER.number(),
                         Kind.CANDIDATE.number(),
@@ -196,7 +192,7 @@ final class LoginQuery {
             return new LoginRules.OwnRole(row.getBoolean("has_rival"));
         }
         return new LoginRules.Shared(
-                SharedRoleRows.way(way),
+                DatabaseRoleView.way(way),
                 row.getBoolean("has_rival"),
                 new LoginRules.Visitor(
                         row.getBoolean("createdb"),
@@ -246,7 +242,7 @@ final class LoginQuery {
                 row.getString(8),
                 poolMode(row.getString(9), PoolMode.TRANSACTION),
                 Optional.ofNullable(row.getString(4)),
-                AddressRanges.parse(AllowedAddressRows.ranges(row, 10)),
+                AddressRanges.parse(Queries.texts(row, 10)),
                 row.getBoolean(12),
                 row.getBoolean(13),
                 poolMode(row.getString(14), PoolMode.SESSION),

@@ -89,7 +89,7 @@ public final class MasterKey {
 
     /** Seals a secret that the caller's transaction stores. A rotation waits for the end of that transaction. */
     byte[] seal(Connection connection, String secret, String place) throws SQLException {
-        return seal(named(PlatformKeyRows.lockMasterKey(connection)), secret, place);
+        return seal(named(KeyFingerprints.lockMasterKey(connection)), secret, place);
     }
 
     /** Returns empty if the secret is already sealed with that key, or if no key opens it. */

@@ -158,18 +158,11 @@ public final class MeterRows implements MeterStore {
                         futureRows.correct(connection, clock.instant());
                         UsageRows.noteStored(connection, now);
                         if (!Queries.exists(connection, HAS_WRITER_SINCE, now.minus(HEARTBEAT))) {
-                            writeHeartbeat(connection, now);
+                            ClockRow.writeHeartbeat(connection, now);
                         }
                     }
                 })
                 .thenCompose(done -> usage.look());
-    }
-
-    /** The row has the form of a batch, so the caller's transaction counts as a routine commit. */
-    static void writeHeartbeat(Connection connection, Instant now) throws SQLException {
-        update(connection, """
-                INSERT INTO catalog.usage_writer (id, batch, at) VALUES ('heartbeat', 0, ?)
-                ON CONFLICT (id) DO UPDATE SET at = excluded.at""", now);
     }
 
     private static void forget(Connection connection, String what, Instant before) throws SQLException {

@@ -22,7 +22,7 @@ import java.util.List;
  * each of these skips what exists. A later script must leave them nothing to do: it may not drop what they create, or
  * replace the function {@code catalog.group_of}.
  */
-final class Migrations {
+public final class Migrations {
 
     /** Add a new script at the end, and never change the statements of a released one. */
     static final List<String> SCRIPTS = List.of(
@@ -91,8 +91,8 @@ final class Migrations {
         record(connection, Format.V17);
     }
 
-    /** Runs those of the first {@code count} scripts that are missing. */
-    static void run(Connection connection, int count) throws SQLException {
+    /** Runs those of the first {@code count} scripts that are missing, so that the tables fit the content of older ones. */
+    public static void run(Connection connection, int count) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_advisory_lock(" + LOCK + ")");
             try {
@@ -127,7 +127,8 @@ final class Migrations {
         update(connection, "INSERT INTO catalog.migration (version) VALUES (?) ON CONFLICT DO NOTHING", version);
     }
 
-    static int version(Connection connection) throws SQLException {
+    /** Returns the version of the tables that are there. */
+    public static int version(Connection connection) throws SQLException {
         return one(connection, "SELECT coalesce(max(version), 0) FROM catalog.migration", row -> row.getInt(1));
     }
 

@@ -98,13 +98,13 @@ public record NewRoles(
     private static List<SharedRole> givenTo(Connection connection, String databaseId) throws SQLException {
         return query(
                 connection,
-                SharedRoleRows.OF_DATABASE
+                DatabaseRoleView.OF_DATABASE
                         + "WHERE way IN (%d, %d) AND NOT everywhere AND %s"
                                 .formatted(
-                                        SharedRoleRows.number(SharedRole.Way.FIRST),
-                                        SharedRoleRows.number(SharedRole.Way.RECEIVED),
-                                        SharedRoleRows.IS_NOT_HIDDEN),
-                SharedRoleRows::role,
+                                        DatabaseRoleView.number(SharedRole.Way.FIRST),
+                                        DatabaseRoleView.number(SharedRole.Way.RECEIVED),
+                                        DatabaseRoleView.IS_NOT_HIDDEN),
+                DatabaseRoleView::role,
                 databaseId);
     }
 

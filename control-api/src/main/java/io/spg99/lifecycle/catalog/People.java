@@ -56,9 +56,9 @@ public final class People {
 
     private final Sql sql;
     private final Clock clock;
-    private final TenantLogins directory;
+    private final LoginCache directory;
 
-    People(Sql sql, Clock clock, TenantLogins directory) {
+    People(Sql sql, Clock clock, LoginCache directory) {
         this.sql = sql;
         this.clock = clock;
         this.directory = directory;
@@ -73,7 +73,7 @@ public final class People {
                         + LOGINS + ")" + groups + " ORDER BY 3, 1, 2 LIMIT ? OFFSET ?";
         String keys = "SELECT k.id, k.name, k.expires_at, k.last_used_at, k.run" + VISIBLE
                 + " AND k.issuer = ? AND k.subject = ? ORDER BY k.created_at DESC, k.id LIMIT " + SHOWN_KEYS;
-        return sql.ofKey(reader).transaction(connection -> {
+        return sql.of(reader.requester()).transaction(connection -> {
             Instant now = clock.instant();
             Queries.Reader<Access> access = row -> new Access(
                     new Person(row.getString(1), row.getString(2), row.getString(3), Optional.empty()),
@@ -100,7 +100,7 @@ public final class People {
      * has such a login in its cache. Returns empty if nobody has that name.
      */
     public CompletionStage<Optional<Revoked>> revoke(ApiKey caller, String name) {
-        return sql.ofKey(caller)
+        return sql.of(caller.requester())
                 .transaction(connection -> {
                     List<Revoked> all = new ArrayList<>();
                     for (Subject subject : query(

@@ -55,7 +55,7 @@ public enum Plan {
                 : plan.limits().get().databases();
         String counted = what.equals("tenant")
                 ? ""
-                : " WHERE name NOT IN ('" + String.join("', '", SiblingRows.MAINTENANCE) + "')";
+                : " WHERE name NOT IN ('" + String.join("', '", MaintenanceDatabases.NAMES) + "')";
         if (one(connection, "SELECT count(name) FROM catalog." + what + counted, NUMBER) >= limit) {
             throw new CatalogLimit("the plan %s allows %d %s%s: delete one that you do not need, or choose the plan %s"
                     .formatted(plan.word(), limit, what, limit == 1 ? "" : "s", STANDARD_PAYG.word()));

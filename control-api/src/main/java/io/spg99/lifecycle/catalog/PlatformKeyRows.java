@@ -1,12 +1,10 @@
 package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.FLAG;
-import static io.spg99.lifecycle.catalog.Queries.TEXT;
-import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.one;
-import static io.spg99.lifecycle.catalog.Queries.update;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -20,14 +18,6 @@ import org.apache.pekko.Done;
  * exclusive lock. So no secret is stored under the old key after that change, whatever a node believes.
  */
 public final class PlatformKeyRows {
-
-    static final List<SealedColumn> SEALED = List.of(Tenants.SEALED, BranchPasswords.SEALED, KeptAnswers.SEALED);
-
-    /** Key of the advisory lock: "spg99key" in ASCII. */
-    private static final long LOCK = 0x73706739396b6579L;
-
-    private static final String MASTER_KEY = "master";
-    private static final String CA = "ca";
 
     private static final String ALL_ROWS = "true";
 
@@ -57,7 +47,9 @@ public final class PlatformKeyRows {
     /** Also reads the catalog of an earlier release, which lacks the table. */
     public static Fingerprints fingerprints(Connection connection) throws SQLException {
         return hasTable(connection, "catalog.platform_key")
-                ? new Fingerprints(read(connection, MASTER_KEY), read(connection, CA))
+                ? new Fingerprints(
+                        KeyFingerprints.read(connection, KeyFingerprints.MASTER_KEY),
+                        KeyFingerprints.read(connection, KeyFingerprints.CA))
                 : new Fingerprints(Optional.empty(), Optional.empty());
     }
 
@@ -69,9 +61,11 @@ public final class PlatformKeyRows {
      */
     public static long unreadable(Connection connection, byte[] key) throws SQLException {
         long count = 0;
-        for (SealedColumn column : SEALED) {
+        for (SealedColumn column : SealedColumn.ALL) {
             if (hasTable(connection, column.table())) {
-                String inUse = column.equals(KeptAnswers.SEALED) ? KeptAnswers.unexpired() : ALL_ROWS;
+                String inUse = column.equals(SealedColumn.ANSWER)
+                        ? "begun_at >= '%s'".formatted(ClusterClock.now().minus(SealedColumn.ANSWER_LIFETIME))
+                        : ALL_ROWS;
                 count += column.count(connection, inUse, key, false);
             }
         }
@@ -102,12 +96,6 @@ public final class PlatformKeyRows {
         return one(connection, "SELECT to_regclass(?) IS NOT NULL", FLAG, table);
     }
 
-    /** Returns the fingerprint of the key that seals. It cannot change before the caller's transaction ends. */
-    static Optional<String> lockMasterKey(Connection connection) throws SQLException {
-        lock(connection, "pg_advisory_xact_lock_shared");
-        return read(connection, MASTER_KEY);
-    }
-
     /**
      * Makes the new master key the one that seals, and seals every stored secret with it. Repeating it is harmless.
      * Fails with {@link CatalogConflict} if the catalog has a third key, and with {@link CatalogUnavailable} if a
@@ -115,12 +103,13 @@ public final class PlatformKeyRows {
      */
     public CompletionStage<Done> replaceMasterKey(String old, String next) {
         return sql.transaction(connection -> {
-                    lockExclusively(connection);
+                    KeyFingerprints.lockExclusively(connection);
                     if (!List.of(old, next)
-                            .contains(read(connection, MASTER_KEY).orElse(old))) {
+                            .contains(KeyFingerprints.read(connection, KeyFingerprints.MASTER_KEY)
+                                    .orElse(old))) {
                         throw overtaken();
                     }
-                    return write(connection, MASTER_KEY, next);
+                    return KeyFingerprints.write(connection, KeyFingerprints.MASTER_KEY, next);
                 })
                 .thenCompose(recorded -> resealAll(next));
     }
@@ -128,7 +117,7 @@ public final class PlatformKeyRows {
     /** Fails with {@link CatalogConflict} as soon as another key is the one that seals. */
     CompletionStage<Done> resealAll(String fingerprint) {
         CompletionStage<Done> done = completedStage(Done.getInstance());
-        for (SealedColumn column : SEALED) {
+        for (SealedColumn column : SealedColumn.ALL) {
             done = done.thenCompose(before -> reseal(column, column.start(), fingerprint));
         }
         return done;
@@ -140,12 +129,12 @@ public final class PlatformKeyRows {
      */
     public CompletionStage<Boolean> needs(byte[] key) {
         return sql.transaction(connection -> {
-            if (read(connection, MASTER_KEY)
+            if (KeyFingerprints.read(connection, KeyFingerprints.MASTER_KEY)
                     .map(MasterKey.fingerprint(key)::equals)
                     .orElse(true)) {
                 return true;
             }
-            for (SealedColumn column : SEALED) {
+            for (SealedColumn column : SealedColumn.ALL) {
                 if (column.count(connection, ALL_ROWS, key, true) > 0) {
                     return true;
                 }
@@ -161,7 +150,7 @@ public final class PlatformKeyRows {
     private CompletionStage<Done> reseal(SealedColumn column, List<String> after, String fingerprint) {
         return sql.transaction(connection -> {
                     // A request can outlive its rotation. It must not go back to the key that the next one deletes.
-                    if (!lockMasterKey(connection).equals(Optional.of(fingerprint))) {
+                    if (!KeyFingerprints.lockMasterKey(connection).equals(Optional.of(fingerprint))) {
                         throw overtaken();
                     }
                     return column.reseal(connection, after, masterKey, fingerprint);
@@ -171,7 +160,7 @@ public final class PlatformKeyRows {
     }
 
     public CompletionStage<Done> replaceCa(String next) {
-        return sql.transaction(connection -> write(connection, CA, next));
+        return sql.transaction(connection -> KeyFingerprints.write(connection, KeyFingerprints.CA, next));
     }
 
     /**
@@ -180,31 +169,9 @@ public final class PlatformKeyRows {
      */
     public CompletionStage<Done> overwrite(String masterKeyFingerprint, String caFingerprint) {
         return sql.transaction(connection -> {
-            lockExclusively(connection);
-            write(connection, MASTER_KEY, masterKeyFingerprint);
-            return write(connection, CA, caFingerprint);
+            KeyFingerprints.lockExclusively(connection);
+            KeyFingerprints.write(connection, KeyFingerprints.MASTER_KEY, masterKeyFingerprint);
+            return KeyFingerprints.write(connection, KeyFingerprints.CA, caFingerprint);
         });
-    }
-
-    private static void lockExclusively(Connection connection) throws SQLException {
-        // A frozen node keeps its shared lock, and all other sealing queues behind this request.
-        update(connection, "SET LOCAL lock_timeout = '3s'");
-        lock(connection, "pg_advisory_xact_lock");
-    }
-
-    /** A statement of its own, so that the next one sees what was committed while this one waited. */
-    private static void lock(Connection connection, String function) throws SQLException {
-        update(connection, "SELECT " + function + "(?)", LOCK);
-    }
-
-    private static Optional<String> read(Connection connection, String kind) throws SQLException {
-        return first(connection, "SELECT fingerprint FROM catalog.platform_key WHERE kind = ?", TEXT, kind);
-    }
-
-    private static Done write(Connection connection, String kind, String fingerprint) throws SQLException {
-        update(connection, """
-                INSERT INTO catalog.platform_key VALUES (?, ?)
-                ON CONFLICT (kind) DO UPDATE SET fingerprint = excluded.fingerprint""", kind, fingerprint);
-        return Done.getInstance();
     }
 }

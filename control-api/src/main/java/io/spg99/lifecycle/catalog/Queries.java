@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -148,5 +149,11 @@ public final class Queries {
             }
         }
         return statement;
+    }
+
+    /** Reads a column of the type {@code text[]}. A null is an empty list. */
+    static List<String> texts(ResultSet row, int column) throws SQLException {
+        Array array = row.getArray(column);
+        return array == null ? List.of() : List.of((String[]) array.getArray());
     }
 }

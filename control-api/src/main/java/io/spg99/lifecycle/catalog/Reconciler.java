@@ -27,18 +27,23 @@ public final class Reconciler {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
-    /** Rows read at once; only bounds memory. */
+    /** This many rows are read at once, which only bounds the memory. */
     private static final int PORTION = 100;
 
-    private final Catalog catalog;
     private final DatabaseRows rows;
+    private final SubscriberRows subscribers;
+    private final SqlLogins logins;
+    private final ApiKeys keys;
     private final Databases databases;
 
     private volatile long overduePoints;
 
-    public Reconciler(Catalog catalog, Databases databases) {
-        this.catalog = catalog;
-        this.rows = catalog.databases();
+    public Reconciler(
+            DatabaseRows rows, SubscriberRows subscribers, SqlLogins logins, ApiKeys keys, Databases databases) {
+        this.rows = rows;
+        this.subscribers = subscribers;
+        this.logins = logins;
+        this.keys = keys;
         this.databases = databases;
     }
 
@@ -70,7 +75,7 @@ public final class Reconciler {
                         system.executionContext());
     }
 
-    /** Completes with the number of databases seen to. A database that does not answer is logged and left as it is. */
+    /** Completes with the number of databases that it has reconciled. A database that does not answer is logged and left as it is. */
     public CompletionStage<Integer> run() {
         return startSubscribers("")
                 .thenCompose(started -> from("", 0))
@@ -79,17 +84,14 @@ public final class Reconciler {
     }
 
     private CompletionStage<Done> sweep() {
-        return catalog.sqlLogins()
-                .sweep()
-                .thenCompose(swept -> catalog.apiKeys().sweep())
-                .exceptionally(failure -> {
-                    LOG.warn("cannot delete expired logins and keys, will retry: reason={}", failure.getMessage());
-                    return Done.getInstance();
-                });
+        return logins.sweep().thenCompose(swept -> keys.sweep()).exceptionally(failure -> {
+            LOG.warn("cannot delete expired logins and keys, will retry: reason={}", failure.getMessage());
+            return Done.getInstance();
+        });
     }
 
     private CompletionStage<Void> startSubscribers(String afterId) {
-        return rows.subscribers(afterId, PORTION).thenCompose(ids -> {
+        return subscribers.ids(afterId, PORTION).thenCompose(ids -> {
             CompletableFuture<Void> started = CompletableFuture.allOf(
                     ids.stream().map(this::startSubscriber).toArray(CompletableFuture<?>[]::new));
             return ids.size() < PORTION ? started : started.thenCompose(done -> startSubscribers(ids.getLast()));
@@ -157,7 +159,7 @@ public final class Reconciler {
         return databases.describe(id).thenCompose(reply -> removeIfGone(row, reply));
     }
 
-    /** A row whose database does not exist any longer: a deletion was cut short before its last step. */
+    /** If the row's database no longer exists, a deletion was cut short before its last step. */
     private CompletionStage<Void> removeIfGone(DatabaseRow row, DatabaseReply reply) {
         return reply instanceof DatabaseReply.NotFound
                 ? rows.remove(row.id()).thenAccept(done -> {})

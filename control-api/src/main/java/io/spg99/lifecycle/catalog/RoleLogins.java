@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
+import static java.util.concurrent.CompletableFuture.completedStage;
 import static java.util.stream.Collectors.partitioningBy;
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
@@ -22,11 +23,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The catalog's copy of the logins that owners have created, by database. {@link TenantLogins} reads it. */
-final class RoleLogins {
+/** The catalog's copy of the logins that owners have created, by database. The Gateways check passwords against it. */
+public final class RoleLogins {
 
     /** A new verifier from a writer was set in that database. One from a seal has come with the copied data. */
     private enum Sender {
@@ -79,35 +81,41 @@ final class RoleLogins {
 
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogins.class);
 
-    private RoleLogins() {}
+    private final Sql sql;
+    private final LoginCache cache;
 
-    /**
-     * Makes these the only logins in the scope. Rows that are right are only read, because each wake sends them again.
-     *
-     * @return whether anything has changed
-     */
-    static CompletionStage<Boolean> write(Sql sql, String databaseId, LoginScope scope, List<Login> logins) {
-        return save(sql, databaseId, connection -> {
-            List<Login> before = new ArrayList<>(removeOthers(connection, databaseId, scope, logins));
-            List<Login> different =
-                    OutdatedLogins.without(connection, databaseId, different(connection, databaseId, logins));
-            before.addAll(stored(connection, databaseId, different));
-            int written = upsert(connection, databaseId, different, Sender.WRITER);
-            // A session has named these roles, so an undo must not bring their earlier logins back.
-            unpark(connection, databaseId, scope.roles());
-            OutdatedLogins.followInCopies(
-                    connection, databaseId, before, different.stream().collect(toMap(Login::role, login -> login)));
-            return !before.isEmpty() || written > 0;
-        });
+    RoleLogins(Sql sql, LoginCache cache) {
+        this.sql = sql;
+        this.cache = cache;
+    }
+
+    /** Makes these the only logins in the scope. Rows that are right are only read, because each wake sends them again. */
+    public CompletionStage<Done> write(String databaseId, LoginScope scope, List<Login> logins) {
+        return save(databaseId, connection -> {
+                    List<Login> before = new ArrayList<>(removeOthers(connection, databaseId, scope, logins));
+                    List<Login> different =
+                            OutdatedLogins.without(connection, databaseId, different(connection, databaseId, logins));
+                    before.addAll(stored(connection, databaseId, different));
+                    int written = upsert(connection, databaseId, different, Sender.WRITER);
+                    // A session has named these roles, so an undo must not bring their earlier logins back.
+                    unpark(connection, databaseId, scope.roles());
+                    OutdatedLogins.followInCopies(
+                            connection,
+                            databaseId,
+                            before,
+                            different.stream().collect(toMap(Login::role, login -> login)));
+                    return !before.isEmpty() || written > 0;
+                })
+                .thenApply(changed -> Done.getInstance());
     }
 
     /**
      * Gives a new branch or a reset the logins of its seal. A password that was set in the database itself follows its
      * present login, which may have changed during the seal. One that is outdated in the source's files follows the
-     * source's present login. Returns whether anything has changed.
+     * source's present login. The stage completes when every Gateway checks passwords against the new logins.
      */
-    static CompletionStage<Boolean> replace(Sql sql, String databaseId, String sourceId, List<Login> sealed) {
-        return save(sql, databaseId, connection -> {
+    public CompletionStage<Done> replace(String databaseId, String sourceId, List<Login> sealed) {
+        return saveForAllGateways(databaseId, connection -> {
             List<String> verifiers = sealed.stream().map(Login::verifier).toList();
             Set<String> own = Set.copyOf(query(connection, ONCE_OWN, TEXT, verifiers, databaseId));
             Map<Boolean, List<Login>> byOrigin =
@@ -125,12 +133,10 @@ final class RoleLogins {
         });
     }
 
-    /** Keeps the present logins through a restore. Repeating it is harmless. Returns whether a login has changed. */
-    static CompletionStage<Boolean> keep(Sql sql, String databaseId, List<Login> sealed) {
-        return save(
-                sql,
-                databaseId,
-                connection -> parkOthers(connection, databaseId, present(connection, databaseId, sealed)));
+    /** Keeps the present logins through a restore. Repeating it is harmless. */
+    public CompletionStage<Done> keep(String databaseId, List<Login> sealed) {
+        return saveForAllGateways(
+                databaseId, connection -> parkOthers(connection, databaseId, present(connection, databaseId, sealed)));
     }
 
     /** Returns the database's present logins of these roles, and notes each sealed login that differs as outdated. */
@@ -177,28 +183,37 @@ final class RoleLogins {
                 > 0;
     }
 
-    private static CompletionStage<Boolean> save(Sql sql, String databaseId, Sql.Work<Boolean> change) {
-        return sql.ofDatabase(databaseId).transaction(change).whenComplete((done, failure) -> {
+    private CompletionStage<Done> saveForAllGateways(String databaseId, Sql.Work<Boolean> change) {
+        return save(databaseId, change)
+                .thenCompose(changed -> changed ? cache.expiredEverywhere() : completedStage(Done.getInstance()));
+    }
+
+    /** @param change returns whether any login has changed */
+    private CompletionStage<Boolean> save(String databaseId, Sql.Work<Boolean> change) {
+        return sql.ofDatabase(databaseId).transaction(change).whenComplete((changed, failure) -> {
             if (failure != null) {
                 LOG.warn(
                         "cannot save the logins of roles for the Gateways: database={} reason={}",
                         databaseId,
                         failure.toString());
             }
+            if (failure != null || changed) {
+                cache.written(failure);
+            }
         });
     }
 
     /** Also returns the logins that an undo would give back. */
-    static CompletionStage<List<Login>> readWithParked(Sql sql, String databaseId) {
+    public CompletionStage<List<Login>> readWithParked(String databaseId) {
         return sql.ofDatabase(databaseId).query(READ_WITH_PARKED, RoleLogins::login, databaseId, databaseId);
     }
 
-    static CompletionStage<List<Login>> read(Sql sql, String databaseId) {
+    public CompletionStage<List<Login>> read(String databaseId) {
         return sql.ofDatabase(databaseId).query(READ_ALL, RoleLogins::login, databaseId);
     }
 
     /** Returns the logins whose passwords were set in the database itself, oldest first. */
-    static CompletionStage<List<Login>> readOwn(Sql sql, String databaseId) {
+    public CompletionStage<List<Login>> readOwn(String databaseId) {
         return sql.ofDatabase(databaseId)
                 .query(
                         READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role",
@@ -206,7 +221,7 @@ final class RoleLogins {
                         databaseId);
     }
 
-    static Login login(ResultSet row) throws SQLException {
+    private static Login login(ResultSet row) throws SQLException {
         return new Login(row.getString(1), row.getString(2), Optional.ofNullable(row.getObject(3, Long.class)));
     }
 

@@ -27,7 +27,7 @@ public record RoleReach(
     /** postgres only lists the roles of other databases, so it does not count for those. */
     private static final String WITH_ROLE =
             "SELECT database_id FROM catalog.database_role r WHERE id = ? AND way <> %d AND %s"
-                    .formatted(SharedRoleRows.number(SharedRole.Way.LISTED), SharedRoleRows.IS_NOT_HIDDEN);
+                    .formatted(DatabaseRoleView.number(SharedRole.Way.LISTED), DatabaseRoleView.IS_NOT_HIDDEN);
 
     private static final String SHARING =
             "SELECT s.id FROM catalog.sharing_database s JOIN catalog.database d USING (tenant_id) WHERE d.id = ?";
@@ -42,8 +42,8 @@ public record RoleReach(
     static RoleReach ofRole(Connection connection, String databaseId, String name) throws SQLException {
         Optional<SharedRole> role = first(
                 connection,
-                SharedRoleRows.OF_DATABASE + "WHERE name = ? AND " + SharedRoleRows.IS_NOT_HIDDEN,
-                SharedRoleRows::role,
+                DatabaseRoleView.OF_DATABASE + "WHERE name = ? AND " + DatabaseRoleView.IS_NOT_HIDDEN,
+                DatabaseRoleView::role,
                 databaseId,
                 name);
         if (role.isEmpty()) {
@@ -70,7 +70,7 @@ public record RoleReach(
         List<String> names = query(
                 connection,
                 "SELECT DISTINCT name FROM catalog.database_role r WHERE database_id = ? AND %s ORDER BY 1 LIMIT %d"
-                        .formatted(SharedRoleRows.IS_NOT_HIDDEN, MOST_ROLES),
+                        .formatted(DatabaseRoleView.IS_NOT_HIDDEN, MOST_ROLES),
                 row -> row.getString(1),
                 databaseId);
         long count = others.isEmpty() ? 0 : others.getFirst().count();

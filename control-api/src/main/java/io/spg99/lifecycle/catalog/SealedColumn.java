@@ -6,6 +6,7 @@ import static io.spg99.lifecycle.catalog.Queries.update;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,11 +22,31 @@ import java.util.stream.Stream;
  */
 record SealedColumn(String table, String column, List<String> primaryKey, Function<List<String>, String> place) {
 
-    /** Rows of one transaction. It is short, because it holds their locks. */
+    /** A repeated request gets its first answer for this long. An older row stays until the next request removes it. */
+    static final Duration ANSWER_LIFETIME = Duration.ofDays(1);
+
+    static final SealedColumn TENANT_PASSWORD =
+            new SealedColumn("catalog.tenant", "sealed_password", List.of("id"), List::getFirst);
+
+    static final SealedColumn BRANCH_PASSWORD = new SealedColumn(
+            "catalog.branch_password", "sealed_password", List.of("database_id"), row -> "branch/" + row.getFirst());
+
+    static final SealedColumn ANSWER = new SealedColumn(
+            "catalog.answer", "sealed_body", List.of("key_id", "idempotency_key"), row -> String.join(" ", row));
+
+    /** A rotation seals these columns again, so every sealed column must be listed here. */
+    static final List<SealedColumn> ALL = List.of(TENANT_PASSWORD, BRANCH_PASSWORD, ANSWER);
+
+    /** One transaction seals this many rows. It is short, because it holds their locks. */
     static final int BATCH = 200;
 
-    /** Rows in memory at once. A kept answer can have megabytes. */
+    /** Only this many rows are in memory at once, because a kept answer can have megabytes. */
     private static final int FETCH = 8;
+
+    /** Returns the place that the value in the row with this primary key is sealed for. */
+    String placeOf(String... key) {
+        return place.apply(List.of(key));
+    }
 
     /** Returns a primary key that sorts before that of every row. */
     List<String> start() {

@@ -41,12 +41,6 @@ public final class SharedRoleRows {
     /** Of the roles that other databases have shared, {@code postgres} lists so many. Their databases have them all. */
     private static final int MOST_LISTED = 2000;
 
-    /** The view {@code database_role} has the positions in this list. */
-    private static final List<SharedRole.Way> WAYS =
-            List.of(SharedRole.Way.FIRST, SharedRole.Way.RECEIVED, SharedRole.Way.EVERYWHERE, SharedRole.Way.LISTED);
-
-    private static final String IS_LISTED = "way = " + number(SharedRole.Way.LISTED);
-
     /** The condition that the database {@code d} shares all its roles while it has {@code shared_roles}. */
     private static final String IS_SOURCE =
             "(d.name IN ('postgres', 'template1') OR d.name IN (SELECT name FROM catalog.first_database WHERE tenant_id = d.tenant_id))";
@@ -63,17 +57,6 @@ public final class SharedRoleRows {
             FROM catalog.database d LEFT JOIN catalog.sharing_database sharing ON sharing.id = d.id
                  LEFT JOIN catalog.role_state s ON s.database_id = d.id
             WHERE d.id = ANY (?)""".formatted(IS_SOURCE);
-
-    /** Selects the one role that each name means in a database. A condition can follow. */
-    static final String OF_DATABASE = """
-            SELECT id, way, everywhere, definition FROM (
-                SELECT DISTINCT ON (name) * FROM catalog.database_role WHERE database_id = ?
-                ORDER BY name, way, created_at, id) r
-            """;
-
-    /** The condition that the database's writer has the role, and no role of its own with that name. */
-    static final String IS_NOT_HIDDEN =
-            "NOT EXISTS (SELECT FROM catalog.role_state WHERE database_id = r.database_id AND r.name = ANY (hidden))";
 
     private static final String ADD = """
             INSERT INTO catalog.shared_role AS old (id, tenant_id, name, definition, everywhere)
@@ -93,9 +76,9 @@ public final class SharedRoleRows {
             FROM catalog.role_state WHERE database_id = ?""";
 
     private final Sql sql;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    SharedRoleRows(Sql sql, TenantLogins logins) {
+    SharedRoleRows(Sql sql, LoginCache logins) {
         this.sql = sql;
         this.logins = logins;
     }
@@ -135,12 +118,12 @@ public final class SharedRoleRows {
     public CompletionStage<Optional<Wanted>> wanted(String databaseId) {
         String select =
                 "(%1$s WHERE NOT %3$s ORDER BY created_at, id) UNION ALL (%1$s WHERE %3$s ORDER BY created_at, id LIMIT %2$d)"
-                        .formatted(OF_DATABASE, MOST_LISTED, IS_LISTED);
+                        .formatted(DatabaseRoleView.OF_DATABASE, MOST_LISTED, DatabaseRoleView.IS_LISTED);
         return sql.ofDatabase(databaseId).transaction(connection -> {
             Optional<Status> status = status(connection, databaseId);
             List<SharedRole> roles =
                     status.filter(found -> !found.version().isEmpty()).isPresent()
-                            ? query(connection, select, SharedRoleRows::role, databaseId, databaseId)
+                            ? query(connection, select, DatabaseRoleView::role, databaseId, databaseId)
                             : List.of();
             List<OutdatedLogin> outdated =
                     status.filter(Status::hasOutdatedLogins).isPresent()
@@ -160,19 +143,6 @@ public final class SharedRoleRows {
         return sql.ofDatabase(databaseId)
                 .transaction(connection ->
                         exists(connection, "SELECT FROM catalog.login WHERE database_id = ?", databaseId));
-    }
-
-    static int number(SharedRole.Way way) {
-        return WAYS.indexOf(way);
-    }
-
-    static SharedRole.Way way(int number) {
-        return WAYS.get(number);
-    }
-
-    static SharedRole role(ResultSet row) throws SQLException {
-        return new SharedRole(
-                row.getString(1), way(row.getInt(2)), row.getBoolean(3), RoleDefinition.parse(row.getString(4)));
     }
 
     public CompletionStage<Set<String>> known(Collection<String> roleIds) {
@@ -213,7 +183,7 @@ public final class SharedRoleRows {
     private static Map<String, Login> loginsById(Connection connection, List<String> roleIds) throws SQLException {
         return loginsById(
                 connection,
-                "SELECT id, definition FROM catalog.shared_role WHERE id = ANY (?) AND " + LoginQuery.CAN_LOG_IN,
+                "SELECT id, definition FROM catalog.shared_role WHERE id = ANY (?) AND " + DatabaseRoleView.CAN_LOG_IN,
                 roleIds);
     }
 
@@ -224,7 +194,10 @@ public final class SharedRoleRows {
                 SELECT definition ->> 'name', definition ->> 'password',
                     CASE WHEN until < '9999-01-01' THEN floor(greatest(extract(epoch FROM until), 0))::bigint END, id
                 FROM (%s) r, LATERAL (SELECT (definition ->> 'valid_until')::timestamp AS until) validity""".formatted(roles);
-        return query(connection, select, row -> Map.entry(row.getString(4), RoleLogins.login(row)), value).stream()
+        Queries.Reader<Map.Entry<String, Login>> login = row -> Map.entry(
+                row.getString(4),
+                new Login(row.getString(1), row.getString(2), Optional.ofNullable(row.getObject(3, Long.class))));
+        return query(connection, select, login, value).stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
@@ -397,8 +370,8 @@ public final class SharedRoleRows {
     public CompletionStage<List<SharedRole>> named(String databaseId, Collection<String> names) {
         return sql.ofDatabase(databaseId)
                 .query(
-                        OF_DATABASE + "WHERE name = ANY (?) AND " + IS_NOT_HIDDEN,
-                        SharedRoleRows::role,
+                        DatabaseRoleView.OF_DATABASE + "WHERE name = ANY (?) AND " + DatabaseRoleView.IS_NOT_HIDDEN,
+                        DatabaseRoleView::role,
                         databaseId,
                         names);
     }
@@ -409,7 +382,7 @@ public final class SharedRoleRows {
     }
 
     /** Returns the shared roles that can log in to the database by their IDs, or empty if it is a branch that shares none. */
-    static CompletionStage<Optional<Map<String, Login>>> logins(Sql sql, String databaseId) {
+    public CompletionStage<Optional<Map<String, Login>>> logins(String databaseId) {
         return sql.ofDatabase(databaseId).transaction(connection -> logins(connection, databaseId));
     }
 
@@ -417,8 +390,8 @@ public final class SharedRoleRows {
         if (exists(connection, "SELECT FROM catalog.branch_password WHERE database_id = ?", databaseId)) {
             return Optional.empty();
         }
-        String roles =
-                OF_DATABASE + "WHERE NOT " + IS_LISTED + " AND " + IS_NOT_HIDDEN + " AND " + LoginQuery.CAN_LOG_IN;
+        String roles = DatabaseRoleView.OF_DATABASE + "WHERE NOT " + DatabaseRoleView.IS_LISTED + " AND "
+                + DatabaseRoleView.IS_NOT_HIDDEN + " AND " + DatabaseRoleView.CAN_LOG_IN;
         return Optional.of(loginsById(connection, roles, databaseId));
     }
 
@@ -506,7 +479,10 @@ public final class SharedRoleRows {
         return sql.ofDatabase(databaseId)
                 .query(
                         "SELECT definition ->> 'name' FROM (%sWHERE way >= %d AND %s) r ORDER BY 1"
-                                .formatted(OF_DATABASE, number(SharedRole.Way.EVERYWHERE), IS_NOT_HIDDEN),
+                                .formatted(
+                                        DatabaseRoleView.OF_DATABASE,
+                                        DatabaseRoleView.number(SharedRole.Way.EVERYWHERE),
+                                        DatabaseRoleView.IS_NOT_HIDDEN),
                         TEXT,
                         databaseId);
     }
@@ -544,8 +520,8 @@ public final class SharedRoleRows {
                 SELECT r.id, %d, r.everywhere, r.definition FROM catalog.shared_role r JOIN catalog.tenant t ON t.id = r.tenant_id
                 WHERE t.pg_user = ? AND r.name = ?
                     AND encode(sha256(convert_to(r.definition ->> 'password', 'UTF8')), 'hex') = ?
-                ORDER BY r.created_at, r.id LIMIT 1""".formatted(number(SharedRole.Way.RECEIVED)),
-                        SharedRoleRows::role,
+                ORDER BY r.created_at, r.id LIMIT 1""".formatted(DatabaseRoleView.number(SharedRole.Way.RECEIVED)),
+                        DatabaseRoleView::role,
                         tenantUser,
                         role,
                         verifierSha256);

@@ -16,11 +16,6 @@ import org.apache.pekko.Done;
 /** The databases of a tenant, with what statements such as {@code CREATE DATABASE} need to know about them. */
 public final class SiblingRows {
 
-    public static final String POSTGRES = "postgres";
-
-    /** Tools log in to these to manage the others. They are created at their first login, and no plan counts them. */
-    public static final List<String> MAINTENANCE = List.of(POSTGRES, "template1");
-
     private static final String SELECT = """
             SELECT d.spec, d.state, d.view, d.created_at, t.deleting, a.ranges,
                    s.created_by, coalesce(s.is_template, false), coalesce(s.allows_connections, true),
@@ -70,9 +65,9 @@ public final class SiblingRows {
     public record Widest(Tenant tenant, Limits limits, List<String> addresses) {}
 
     private final Sql sql;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    SiblingRows(Sql sql, TenantLogins logins) {
+    SiblingRows(Sql sql, LoginCache logins) {
         this.sql = sql;
         this.logins = logins;
     }
@@ -97,15 +92,15 @@ public final class SiblingRows {
         String where = """
         WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting'
             AND EXISTS (SELECT FROM catalog.database_role r WHERE r.database_id = d.id AND r.id = ? AND %s)
-        ORDER BY d.name LIMIT %d""".formatted(SharedRoleRows.IS_NOT_HIDDEN, limit);
+        ORDER BY d.name LIMIT %d""".formatted(DatabaseRoleView.IS_NOT_HIDDEN, limit);
         return sql.ofTenant(caller.tenantId())
                 .query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName, roleId);
     }
 
     private static Entry entry(ResultSet row) throws SQLException {
         return new Entry(
-                DatabaseRows.row(row),
-                AllowedAddressRows.ranges(row, 6),
+                DatabaseRow.read(row),
+                Queries.texts(row, 6),
                 new Attributes(Optional.ofNullable(row.getString(7)), row.getBoolean(8), row.getBoolean(9)),
                 row.getBoolean(10),
                 row.getBoolean(11));
@@ -118,7 +113,7 @@ public final class SiblingRows {
                 new Limits(
                         Optional.ofNullable(row.getObject(6, Long.class)),
                         Optional.ofNullable(row.getObject(7, Long.class))),
-                AllowedAddressRows.ranges(row, 8));
+                Queries.texts(row, 8));
         return sql.ofTenant(pgUser).first(WIDEST, widest, pgUser, pgUser);
     }
 

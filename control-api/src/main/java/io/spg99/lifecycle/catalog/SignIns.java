@@ -5,7 +5,6 @@ import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
-import io.spg99.storage.fair.Requester;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -25,9 +24,6 @@ import org.apache.pekko.Done;
  * only from the revision of a grant that was matched.
  */
 public final class SignIns {
-
-    /** Anybody can try to sign in, so all sign-ins together get one turn in the catalog's queue. */
-    static final Requester REQUESTER = Requester.of("sign-ins");
 
     /** How long a choice of a grant, or the code for the command line, stays valid. */
     public static final Duration STEP_LIMIT = Duration.ofMinutes(5);
@@ -50,7 +46,7 @@ public final class SignIns {
     private final Clock clock;
 
     SignIns(Sql sql, Secrets secrets, Clock clock) {
-        this.sql = sql.of(REQUESTER);
+        this.sql = sql.of(GrantRows.SIGN_INS);
         this.secrets = secrets;
         this.clock = clock;
     }

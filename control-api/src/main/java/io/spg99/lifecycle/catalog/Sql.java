@@ -104,10 +104,6 @@ final class Sql implements AutoCloseable {
         return databaseIds.stream().findFirst().map(this::ofDatabase).orElse(this);
     }
 
-    Sql ofKey(ApiKey key) {
-        return ofTenant(key.tenantId().orElse(key.id()));
-    }
-
     void noteOwner(String databaseId, String tenant) {
         owners.put(databaseId, tenant);
     }
@@ -116,11 +112,11 @@ final class Sql implements AutoCloseable {
         owners.remove(databaseId);
     }
 
-    /** On the caller's thread, each statement its own transaction: for the migration at start. */
-    void migrate() throws SQLException {
+    /** Runs the migration at the start. It runs on the caller's thread, and each statement is its own transaction. */
+    void migrate(Change migration) throws SQLException {
         try (Connection connection = connections.getConnection()) {
             connection.setNetworkTimeout(Runnable::run, Math.toIntExact(MIGRATION_LIMIT.toMillis()));
-            Migrations.run(connection);
+            migration.run(connection);
         }
     }
 

@@ -69,11 +69,11 @@ public final class SqlLogins {
     private final Sql sql;
     private final Secrets secrets;
     private final Clock clock;
-    private final TenantLogins directory;
+    private final LoginCache directory;
 
     private final Map<Purpose, Issued> reusable = Caches.bounded(MOST_REUSED);
 
-    SqlLogins(Sql sql, Secrets secrets, Clock clock, TenantLogins directory) {
+    SqlLogins(Sql sql, Secrets secrets, Clock clock, LoginCache directory) {
         this.sql = sql;
         this.secrets = secrets;
         this.clock = clock;

@@ -2,12 +2,11 @@ package io.spg99.lifecycle.catalog;
 
 import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.login.TenantDirectory;
-import io.spg99.gateway.login.TenantDirectory.Database;
-import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.storage.fair.Requester;
 import io.spg99.storage.thread.Delay;
 import io.spg99.storage.time.ClusterClock;
+import java.net.SocketAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,12 +23,12 @@ import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Gateways ask at each login. An answer is kept for a moment, so that a burst of connections asks once; what this node
- * writes is seen at once, what another one writes after that moment.
+ * Answers the Gateways at each login. An answer is cached for a moment, so that a burst of connections asks the catalog
+ * once. A write of this node is seen at once, and a write of another node after that moment.
  *
- * <p>While the catalog is away, who is known goes on with the last answer, for a bounded time; who is not waits for its return.
+ * <p>While the catalog is away, a known user gets the last answer for a bounded time. An unknown user waits for its return.
  */
-final class TenantLogins {
+final class TenantLogins implements TenantDirectory, LoginCache {
 
     private record Login(String user, String database) {
         Optional<String> temporaryId() {
@@ -37,10 +36,10 @@ final class TenantLogins {
         }
     }
 
-    /** Who is known does not wait any longer than that for a catalog that may be away. */
+    /** A known user waits at most this long for a catalog that may be away. */
     private static final Duration KNOWN_WAITS = Duration.ofMillis(500);
 
-    /** Who is not known waits that long for the catalog's return; most clients have given up by then. */
+    /** An unknown user waits this long for the catalog's return. Most clients have given up by then. */
     private static final Duration UNKNOWN_WAITS = Duration.ofSeconds(30);
 
     /** Clients wait during a restore, so it does not wait out a cache time that an operator has made longer. */
@@ -53,27 +52,28 @@ final class TenantLogins {
     private static final String VISITORS = " A role with CREATEDB needs no GRANT, unless it has CREATEROLE, is a member"
             + " of a role, or its own database refuses an address that \"postgres\" allows.";
 
-    /** When a question was asked whose answer holds for nobody who comes later. */
+    /** A question has this time if no later login may use its answer. */
     private static final Instant VOID = Instant.MIN;
 
     /** A tenant as the catalog had it at a time. */
     private record Known(Tenant tenant, Instant since) {}
 
     /**
-     * The last question, which all share that come until it is answered and a moment longer.
+     * The last question about a login. All logins share it until it is answered, and a moment longer.
      *
-     * @param known what is fallen back on if there is no answer
+     * @param known the last answer, which serves if the catalog gives none
      */
     private record Kept(CompletableFuture<Optional<Tenant>> answer, Instant asked, Optional<Known> known) {}
 
     private final Sql sql;
+    private final ApiKeys apiKeys;
     private final Clock clock;
     private final Duration ttl;
     private final Duration knownFor;
     private final Map<Login, Kept> kept;
 
     /**
-     * The same for logins that end, which would otherwise displace the tenants. It is reviewed while it has entries, so
+     * Temporary logins have their own cache, because they would otherwise displace the tenants. It is reviewed while it has entries, so
      * that a login which has ended neither stays in memory nor works again in a later outage. Guarded by {@link #kept}.
      */
     private final Map<Login, Kept> temporary;
@@ -83,8 +83,9 @@ final class TenantLogins {
     /** The latest plain names that this node has stored. */
     private final Set<Login> plainNames;
 
-    TenantLogins(Sql sql, Clock clock, CatalogSettings settings) {
+    TenantLogins(Sql sql, ApiKeys apiKeys, Clock clock, CatalogSettings settings) {
         this.sql = sql;
+        this.apiKeys = apiKeys;
         this.clock = clock;
         this.ttl = settings.directoryCacheTtl();
         this.knownFor = settings.directoryCacheKnown();
@@ -93,8 +94,14 @@ final class TenantLogins {
         this.plainNames = Collections.newSetFromMap(Caches.bounded(settings.directoryCacheSize()));
     }
 
-    /** @param user a tenant, a role of the database's, or a login that ends */
-    CompletionStage<Optional<Tenant>> find(String user, String database) {
+    @Override
+    public CompletionStage<Optional<Tenant>> find(String pgUser) {
+        return find(pgUser, "");
+    }
+
+    /** @param user a tenant, a role of the database, or a temporary login */
+    @Override
+    public CompletionStage<Optional<Tenant>> find(String user, String database) {
         if (TemporaryLogin.idIn(user).isEmpty()) {
             return find(new Login(user, database));
         }
@@ -133,7 +140,8 @@ final class TenantLogins {
     }
 
     /** Returns those IDs of logins that have not ended, and forgets the others. */
-    CompletionStage<Set<String>> valid(Set<String> ids) {
+    @Override
+    public CompletionStage<Set<String>> validLogins(Set<String> ids) {
         if (ids.isEmpty()) {
             return CompletableFuture.completedStage(ids);
         }
@@ -180,10 +188,10 @@ final class TenantLogins {
                     .flatMap(login -> login.temporaryId().stream())
                     .collect(Collectors.toSet());
         }
-        return valid(ids);
+        return validLogins(ids);
     }
 
-    /** Returns how many logins that end are in memory. */
+    /** Returns how many temporary logins are in memory. */
     int temporaryCount() {
         synchronized (kept) {
             return temporary.size();
@@ -218,7 +226,7 @@ final class TenantLogins {
                 .exceptionally(failure -> last);
     }
 
-    /** What was written here meanwhile has removed the question: the answer may be older than that. */
+    /** If this node has written meanwhile, the question is gone and the answer is dropped, because it may be older. */
     private void answered(Login login, Kept question, Optional<Known> known) {
         synchronized (kept) {
             cacheOf(login).replace(login, question, new Kept(question.answer(), question.asked(), known));
@@ -231,22 +239,8 @@ final class TenantLogins {
         }
     }
 
-    /** Runs a transaction that can change the answer to a login. */
-    <T> CompletionStage<T> transaction(Sql queue, Sql.Work<T> work) {
-        return queue.transaction(work).whenComplete((done, failure) -> written(failure));
-    }
-
-    /** The same for a transaction without a result. */
-    CompletionStage<Done> change(Sql queue, Sql.Change change) {
-        return queue.change(change).whenComplete((done, failure) -> written(failure));
-    }
-
-    /**
-     * After each local write: who asks from now on sees it.
-     *
-     * @param failure null if it was written; else what was known before may still hold, should there be no answer
-     */
-    void written(@Nullable Throwable failure) {
+    @Override
+    public void written(@Nullable Throwable failure) {
         synchronized (kept) {
             for (Map<Login, Kept> cache : List.of(kept, temporary)) {
                 if (failure == null) {
@@ -258,8 +252,8 @@ final class TenantLogins {
         }
     }
 
-    /** Completes when the Gateways of other nodes no longer use an answer that they have cached before this call. */
-    CompletionStage<Done> expiredEverywhere() {
+    @Override
+    public CompletionStage<Done> expiredEverywhere() {
         long wait = Math.min(ttl.toMillis(), LONGEST_EXPIRY_WAIT.toMillis());
         return new CompletableFuture<Done>().completeOnTimeout(Done.getInstance(), wait, TimeUnit.MILLISECONDS);
     }
@@ -277,7 +271,8 @@ final class TenantLogins {
     }
 
     /** Returns the error for a role whose password is right, if the tenant has the database and that lacks the role. */
-    CompletionStage<Optional<SqlError>> whyNotIn(Tenant role, String database) {
+    @Override
+    public CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
         return sql.ofTenant(role.owner())
                 .first("""
         SELECT true FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
@@ -288,11 +283,12 @@ final class TenantLogins {
                         "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there."
                                 + " If this database has its own role of that name, give that one a password instead."
                                 + " A branch has its parent's passwords only with --keep-passwords."
-                                + (database.equals(SiblingRows.POSTGRES) ? VISITORS : ""))));
+                                + (database.equals(MaintenanceDatabases.POSTGRES) ? VISITORS : ""))));
     }
 
     /** Keeps a role's plain name with its tenant, also if the role is created again. A failure only delays that. */
-    void admitted(String user, Tenant role, String database) {
+    @Override
+    public void admitted(String user, Tenant role, String database) {
         Database found = role.databases().get(database);
         if (found == null || role.isOwner() || !user.equals(role.pgUser())) {
             return;
@@ -306,5 +302,12 @@ final class TenantLogins {
                 return Done.getInstance();
             });
         }
+    }
+
+    @Override
+    public CompletionStage<Boolean> isAdministrator(String apiKey) {
+        return apiKeys.find(apiKey)
+                .thenApply(found -> found.filter(key -> key.scope() == Scope.GLOBAL && key.mayAll())
+                        .isPresent());
     }
 }

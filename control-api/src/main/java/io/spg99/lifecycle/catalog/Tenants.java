@@ -25,16 +25,13 @@ public final class Tenants {
     private static final String SELECT =
             "SELECT id, name, pg_user, deleting, created_at FROM catalog.tenant WHERE name IS NOT NULL";
 
-    static final SealedColumn SEALED =
-            new SealedColumn("catalog.tenant", "sealed_password", List.of("id"), List::getFirst);
-
     private final Sql sql;
     private final MasterKey masterKey;
     private final Secrets secrets;
     private final Clock clock;
-    private final TenantLogins logins;
+    private final LoginCache logins;
 
-    Tenants(Sql sql, MasterKey masterKey, Secrets secrets, Clock clock, TenantLogins logins) {
+    Tenants(Sql sql, MasterKey masterKey, Secrets secrets, Clock clock, LoginCache logins) {
         this.sql = sql;
         this.masterKey = masterKey;
         this.secrets = secrets;

@@ -10,7 +10,7 @@ import java.util.function.Function;
  *
  * @param membersWithout returns the members that lack a format
  */
-public record UpgradeGate(Catalog catalog, Function<Format, List<String>> membersWithout) {
+public record UpgradeGate(FormatRows formats, Function<Format, List<String>> membersWithout) {
 
     /**
      * Fails with a {@link CatalogConflict} while a node without the format is a member. Otherwise it raises the
@@ -28,6 +28,6 @@ public record UpgradeGate(Catalog catalog, Function<Format, List<String>> member
         };
         // The second check finds a node that joined, and read the old version, between the first check and the change.
         return CompletableFuture.runAsync(check, Runnable::run)
-                .thenCompose(checked -> catalog.require(format).thenRun(check));
+                .thenCompose(checked -> formats.require(format).thenRun(check));
     }
 }

@@ -108,7 +108,7 @@ public final class UsageRows {
         String insert = "INSERT INTO catalog.metered (id, tenant_id, tenant, name, created_at) VALUES (?, ?, ?, ?, ?)";
         updateUnique(
                 connection,
-                () -> DatabaseRows.nameTaken(spec.name()),
+                () -> CatalogConflict.nameTaken(spec.name()),
                 insert,
                 spec.databaseId(),
                 spec.tenantId(),

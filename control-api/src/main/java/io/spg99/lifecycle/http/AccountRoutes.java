@@ -21,13 +21,14 @@ record AccountRoutes(Catalog catalog) {
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return catalog.account().thenApply(AccountRoutes::answer);
+        return catalog.account().read().thenApply(AccountRoutes::answer);
     }
 
     /** What is not sent is forgotten: a contact is one thing. */
     private CompletionStage<HttpResponse> contact(ApiRequest request) {
         JsonBody body = request.body();
-        return catalog.contact(body.email("email"), body.label("name"), body.label("company"))
+        return catalog.account()
+                .contact(body.email("email"), body.label("name"), body.label("company"))
                 .thenApply(AccountRoutes::answer);
     }
 

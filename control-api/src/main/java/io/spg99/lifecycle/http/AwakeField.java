@@ -44,7 +44,7 @@ record AwakeField(Catalog catalog, Gateways gateways) {
         Duration timeout = IdleTimeout.parse(view.idleTimeout()).orElseThrow();
         CompletionStage<Boolean> subscribed = view.readers().subscriptions().isEmpty()
                 ? completedStage(false)
-                : catalog.databases().isSubscriber(view.id());
+                : catalog.subscribers().isSubscriber(view.id());
         return gateways.<Causes>ask(
                         replyTo -> new FindCauses(view.id(), timeout, MAX_CLIENT_CAUSES, replyTo), ANSWER_LIMIT)
                 .thenCombine(subscribed, (answers, subscriber) -> entries(timeout, subscriber, jobs, answers));

@@ -83,7 +83,7 @@ final class HistoryRoutes {
         return DatabaseRoutes.findEvenIfOutdated(catalog, request)
                 .thenCompose(found -> services.databases()
                         .describe(found.id())
-                        .thenCombine(catalog.databases().jobs().mayHaveJobs(found.id()), (reply, mayHaveJobs) -> {
+                        .thenCombine(catalog.jobs().mayHaveJobs(found.id()), (reply, mayHaveJobs) -> {
                             String operation = request.query(OPERATION).orElse("restore");
                             if (operation.equals("delete")) {
                                 return Responses.ok(Map.of(

@@ -16,8 +16,7 @@ final class NextJobField {
     private NextJobField() {}
 
     static CompletionStage<List<ObjectNode>> addTo(List<ObjectNode> databases, Catalog catalog) {
-        return catalog.databases()
-                .jobs()
+        return catalog.jobs()
                 .of(databases.stream().map(json -> json.path("id").asText()).toList())
                 .thenApply(times -> {
                     for (ObjectNode json : databases) {

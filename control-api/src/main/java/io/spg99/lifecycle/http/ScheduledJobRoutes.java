@@ -57,8 +57,7 @@ final class ScheduledJobRoutes {
         int limit = (int) request.number("limit", DEFAULT_JOBS, 1, ApiRequest.MAX_LIMIT);
         long offset = request.offset();
         return DatabaseRoutes.find(catalog, request)
-                .thenCompose(found ->
-                        catalog.databases().jobs().obstacle(found.row().spec().databaseId()))
+                .thenCompose(found -> catalog.jobs().obstacle(found.row().spec().databaseId()))
                 .thenCompose(obstacle -> list(request, limit, offset, obstacle));
     }
 
@@ -121,8 +120,7 @@ final class ScheduledJobRoutes {
     private CompletionStage<HttpResponse> explain(Found database, Throwable failure) {
         ApiError error = JobServices.error(failure);
         boolean enabled = JobSetting.isOn(database.row().shown().more());
-        return catalog.databases()
-                .jobs()
+        return catalog.jobs()
                 .obstacle(database.row().spec().databaseId())
                 .exceptionally(unknown -> Optional.empty())
                 .thenApply(obstacle -> {

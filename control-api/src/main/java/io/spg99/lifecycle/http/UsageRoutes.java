@@ -56,7 +56,7 @@ record UsageRoutes(Catalog catalog) {
         return tenantId(request)
                 .thenCompose(tenantId -> catalog.usage().read(tenantId, from, end))
                 .thenCombine(
-                        catalog.account(),
+                        catalog.account().read(),
                         (usage, account) -> Responses.ok(json(usage, from, end, limit, plan(request, account))));
     }
 
@@ -170,7 +170,7 @@ record UsageRoutes(Catalog catalog) {
         Plan plan = request.body().word("plan", Plan::parse, plans).orElseThrow(() -> JsonBody.missing("plan"));
         return catalog.usage()
                 .choose(plan)
-                .thenCompose(done -> catalog.account())
+                .thenCompose(done -> catalog.account().read())
                 .thenApply(AccountRoutes::answer);
     }
 }

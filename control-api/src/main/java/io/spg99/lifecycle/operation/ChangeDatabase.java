@@ -140,7 +140,7 @@ final class ChangeDatabase {
     /** The catalog must count the jobs as due before they are on, because it may not know their time. */
     private CompletionStage<DatabaseReply> apply(DatabaseView view, Sizing.Result wanted) {
         boolean turnsJobsOn = JobSetting.isOn(wanted.tunables().more()) && !JobSetting.isOn(view.more());
-        CompletionStage<?> marked = turnsJobsOn ? catalog.databases().jobs().markDue(view.id()) : completedStage(false);
+        CompletionStage<?> marked = turnsJobsOn ? catalog.jobs().markDue(view.id()) : completedStage(false);
         return marked.thenCompose(done -> databases.change(view.id(), wanted.tunables(), wanted.size()));
     }
 
@@ -157,7 +157,7 @@ final class ChangeDatabase {
 
     /** Without a cutover, the source may go on running the imported jobs. */
     private CompletionStage<Boolean> resumeJobs(Caller caller, Found found, UnfinishedImport mark) {
-        return catalog.databases().jobs().isKnown(found.id()).thenCompose(hasExtension -> {
+        return catalog.jobs().isKnown(found.id()).thenCompose(hasExtension -> {
             if (hasExtension && !mark.status().equals(UnfinishedImport.FOLLOWING)) {
                 return completedStage(false);
             }

@@ -213,7 +213,7 @@ final class CreateBySql {
         if (!DatabaseNames.isStandard(template.spec().name())) {
             return completedStage(request);
         }
-        return services.catalog().databases().jobs().mayHaveJobs(template.id()).thenApply(may -> {
+        return services.catalog().jobs().mayHaveJobs(template.id()).thenApply(may -> {
             Map<DatabaseSetting, String> settings = new EnumMap<>(DatabaseSetting.class);
             settings.putAll(request.settings());
             settings.put(DatabaseSetting.JOBS, String.valueOf(!may));

@@ -194,8 +194,8 @@ final class CreateDatabase {
         if (spec.from().isEmpty() || JobSetting.isOn(spec.tunables().more())) {
             return completedStage(made);
         }
-        return catalog.databases()
-                .hasJobs(List.of(spec.from().get().source().databaseId()))
+        return catalog.jobs()
+                .hasAny(List.of(spec.from().get().source().databaseId()))
                 .thenApply(has -> has
                         ? new Created(
                                 spec, made.applied().losing(List.of(JobSetting.loss(spec.tenant(), spec.name()))), true)

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.operation;
 
 import io.spg99.gateway.login.TenantDirectory;
-import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.storage.agent.AgentSession;
 import java.util.Map;
@@ -16,7 +16,7 @@ final class DatabaseNames {
 
     /** Each PostgreSQL server has these databases, so tools log in to them or copy them without being told to. */
     static boolean isStandard(String name) {
-        return SiblingRows.MAINTENANCE.contains(name) || name.equals(EMPTY_TEMPLATE);
+        return MaintenanceDatabases.NAMES.contains(name) || name.equals(EMPTY_TEMPLATE);
     }
 
     static void requireValid(String name) {
@@ -49,7 +49,7 @@ final class DatabaseNames {
                 }
             }
             case Caller.FirstLogin login -> {
-                if (!SiblingRows.MAINTENANCE.contains(name)) {
+                if (!MaintenanceDatabases.NAMES.contains(name)) {
                     throw Refused.noDatabase(name);
                 }
             }

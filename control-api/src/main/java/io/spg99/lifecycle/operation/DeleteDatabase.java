@@ -207,8 +207,8 @@ final class DeleteDatabase {
 
     private CompletionStage<Tenant> findWithoutSubscribers(Caller caller, DeleteTenant request) {
         return targets.tenant(caller, request.tenant())
-                .thenCompose(tenant -> catalog.databases()
-                        .firstSubscriberOf(tenant.id())
+                .thenCompose(tenant -> catalog.subscribers()
+                        .firstOf(tenant.id())
                         .thenApply(name -> {
                             if (request.cascade() && name.isPresent()) {
                                 throw Refused.conflict(

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.operation;
 
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.settings.ByteLimit;
 import java.util.Optional;
@@ -28,7 +28,7 @@ public record KeptLimit(Optional<Long> bytes) {
     /** The maintenance databases are exempt, as they are from the plan. */
     CompletionStage<Void> requireRoom(Catalog catalog, Tenant tenant, String name) {
         return whyNoRoom(catalog, tenant).thenAccept(reason -> {
-            if (reason.isPresent() && !SiblingRows.MAINTENANCE.contains(name)) {
+            if (reason.isPresent() && !MaintenanceDatabases.NAMES.contains(name)) {
                 throw Refused.limitExceeded(reason.get());
             }
         });

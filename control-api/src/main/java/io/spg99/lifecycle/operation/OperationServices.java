@@ -109,7 +109,7 @@ public record OperationServices(
     }
 
     UpgradeGate gate() {
-        return new UpgradeGate(catalog, membersWithout);
+        return new UpgradeGate(catalog.formats(), membersWithout);
     }
 
     CompletionStage<Applied> applied(DatabaseReply reply) {

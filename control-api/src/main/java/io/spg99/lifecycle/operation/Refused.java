@@ -3,7 +3,6 @@ package io.spg99.lifecycle.operation;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.CatalogLimit;
 import io.spg99.lifecycle.catalog.CatalogUnavailable;
-import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.storage.MessageTooLargeException;
@@ -160,7 +159,10 @@ public final class Refused extends RuntimeException {
 
     static Refused nameTaken(String name) {
         return new Refused(
-                Kind.NAME_TAKEN, String.valueOf(DatabaseRows.nameTaken(name).getMessage()), Map.of(), Words.of(name));
+                Kind.NAME_TAKEN,
+                String.valueOf(CatalogConflict.nameTaken(name).getMessage()),
+                Map.of(),
+                Words.of(name));
     }
 
     static Refused conflict(String message) {

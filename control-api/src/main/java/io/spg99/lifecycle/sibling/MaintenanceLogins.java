@@ -8,7 +8,7 @@ import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingService;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.wire.SqlError;
-import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.catalog.Tenant;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -49,7 +49,7 @@ public record MaintenanceLogins(TenantDirectory catalog, SiblingService service)
 
     @Override
     public CompletionStage<Optional<SqlError>> create(String pgUser, String database, SocketAddress client) {
-        if (!SiblingRows.MAINTENANCE.contains(database)) {
+        if (!MaintenanceDatabases.NAMES.contains(database)) {
             return catalog.create(pgUser, database, client);
         }
         return ask(pgUser, database, client, Map.of())
@@ -61,7 +61,7 @@ public record MaintenanceLogins(TenantDirectory catalog, SiblingService service)
     /** Test runners log in to {@code postgres} as the application's role. If it gets no access, the catalog says why. */
     @Override
     public CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
-        if (!database.equals(SiblingRows.POSTGRES)) {
+        if (!database.equals(MaintenanceDatabases.POSTGRES)) {
             return catalog.open(role, database, client);
         }
         String proved = Digests.sha256Hex(role.verifier());

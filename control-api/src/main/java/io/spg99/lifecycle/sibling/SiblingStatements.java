@@ -6,6 +6,7 @@ import io.spg99.compute.sibling.SiblingAnswer.Sibling;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.gateway.login.AddressRanges;
+import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
@@ -113,7 +114,7 @@ public final class SiblingStatements {
                 return CompletableFuture.completedStage(SiblingAnswer.DONE);
             }
             boolean changes = request.kind() == Kind.ALTER || request.kind() == Kind.RUN;
-            if (!changes || !caller.isTenant() || !SiblingRows.MAINTENANCE.contains(name)) {
+            if (!changes || !caller.isTenant() || !MaintenanceDatabases.NAMES.contains(name)) {
                 return refuse(
                         caller,
                         Refusal.denied(

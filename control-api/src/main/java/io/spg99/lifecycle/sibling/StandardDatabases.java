@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.sibling;
 
 import io.spg99.compute.sibling.SiblingAnswer.Sibling;
-import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.settings.DatabaseSetting;
 import java.util.Comparator;
@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** The databases that every PostgreSQL server has. Tools look for them in {@code pg_database} before any login. */
 final class StandardDatabases {
 
-    static final List<String> NAMES = List.of(SiblingRows.POSTGRES, "template0", "template1");
+    static final List<String> NAMES = List.of(MaintenanceDatabases.POSTGRES, "template0", "template1");
 
     private StandardDatabases() {}
 
@@ -36,8 +36,8 @@ final class StandardDatabases {
                         Sibling.NO_ID,
                         name,
                         order,
-                        !name.equals(SiblingRows.POSTGRES),
-                        mayLogIn && SiblingRows.MAINTENANCE.contains(name),
+                        !name.equals(MaintenanceDatabases.POSTGRES),
+                        mayLogIn && MaintenanceDatabases.NAMES.contains(name),
                         false,
                         0,
                         Optional.empty()));

@@ -134,11 +134,11 @@ class CatalogAwayTest {
 
     @Test
     void givenAPoolOfConnections_whenTheServerHasRestarted_thenNoRequestFails() throws IOException {
-        soon(catalog.account());
+        soon(catalog.account().read());
         door.shut();
         door.open();
         for (int request = 0; request < 5; request++) {
-            assertEquals("standard_payg", soon(catalog.account()).plan());
+            assertEquals("standard_payg", soon(catalog.account().read()).plan());
         }
     }
 
@@ -148,7 +148,7 @@ class CatalogAwayTest {
         // Own limit: see the constant.
         ExecutionException failure = assertThrows(
                 ExecutionException.class,
-                () -> catalog.account().toCompletableFuture().get(SOON_SECONDS, TimeUnit.SECONDS));
+                () -> catalog.account().read().toCompletableFuture().get(SOON_SECONDS, TimeUnit.SECONDS));
         assertInstanceOf(CatalogUnavailable.class, failure.getCause());
     }
 }

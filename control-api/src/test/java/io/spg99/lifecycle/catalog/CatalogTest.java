@@ -108,7 +108,7 @@ class CatalogTest {
 
     @BeforeEach
     void schemaIsThere() {
-        assertEquals("standard_payg", get(catalog.account()).plan());
+        assertEquals("standard_payg", get(catalog.account().read()).plan());
     }
 
     @AfterEach
@@ -259,7 +259,7 @@ class CatalogTest {
             DatabaseSpec spec = spec(tenant, "app");
             get(addDatabase(catalog.databases(), spec));
             ids.add(spec.databaseId());
-            get(catalog.databases()
+            get(catalog.forDatabases()
                     .logins(
                             spec.databaseId(),
                             LoginScope.ALL,
@@ -285,9 +285,9 @@ class CatalogTest {
         assertTrue(first.isOwner() && first.verifier().startsWith("SCRAM-SHA-256$"));
         assertEquals(ids.getFirst(), idOfApp(first));
 
-        get(catalog.databases().logins(ids.getFirst(), LoginScope.ALL, List.of(login("reader", "new"))));
+        get(catalog.forDatabases().logins(ids.getFirst(), LoginScope.ALL, List.of(login("reader", "new"))));
         assertEquals("new", get(directory.find("reader", "app")).orElseThrow().verifier());
-        get(catalog.databases()
+        get(catalog.forDatabases()
                 .logins(
                         ids.getFirst(),
                         LoginScope.ALL,
@@ -304,17 +304,17 @@ class CatalogTest {
         get(addDatabase(catalog.databases(), spec));
         List<String> roles = List.of("B", "a", "b", "c", "é");
         String id = spec.databaseId();
-        get(catalog.databases()
+        get(catalog.forDatabases()
                 .logins(
                         id,
                         LoginScope.ALL,
                         roles.stream().map(role -> login(role, "1")).toList()));
 
-        get(catalog.databases().logins(id, LoginScope.range("B", Optional.of("b")), List.of(login("a", "2"))));
+        get(catalog.forDatabases().logins(id, LoginScope.range("B", Optional.of("b")), List.of(login("a", "2"))));
         assertEquals(List.of("1", "2", "-", "1", "1"), verifiers(roles));
-        get(catalog.databases().logins(id, LoginScope.named(List.of("a", "b")), List.of(login("b", "3"))));
+        get(catalog.forDatabases().logins(id, LoginScope.named(List.of("a", "b")), List.of(login("b", "3"))));
         assertEquals(List.of("1", "-", "3", "1", "1"), verifiers(roles));
-        get(catalog.databases().logins(id, LoginScope.range("c", Optional.empty()), List.of()));
+        get(catalog.forDatabases().logins(id, LoginScope.range("c", Optional.empty()), List.of()));
         assertEquals(List.of("1", "-", "3", "1", "-"), verifiers(roles));
     }
 
@@ -325,15 +325,16 @@ class CatalogTest {
         String id = spec.databaseId();
         GenerationEvent.Login inherited = login("inherited", "of the parent");
         List<GenerationEvent.Login> earlier = List.of(login("changed", "first"), login("dropped", "second"), inherited);
-        get(catalog.databases().replaceLogins(id, "parent", List.of(inherited)));
-        get(catalog.databases().logins(id, LoginScope.ALL, earlier));
-        get(catalog.databases()
+        get(catalog.forDatabases().replaceLogins(id, "parent", List.of(inherited)));
+        get(catalog.forDatabases().logins(id, LoginScope.ALL, earlier));
+        get(catalog.forDatabases()
                 .logins(id, LoginScope.ALL, List.of(login("changed", "third"), login("inherited", "fourth"))));
 
-        get(catalog.databases().replaceLogins(id, "parent", earlier));
+        get(catalog.forDatabases().replaceLogins(id, "parent", earlier));
 
         assertEquals(List.of("third", "-", "of the parent"), verifiers(List.of("changed", "dropped", "inherited")));
-        assertEquals(List.of(login("changed", "third")), get(catalog.databases().ownLoginsOf(id)));
+        assertEquals(
+                List.of(login("changed", "third")), get(catalog.forDatabases().ownLoginsOf(id)));
     }
 
     @Test
@@ -344,20 +345,20 @@ class CatalogTest {
         List<String> roles = List.of("changed", "dropped", "later");
         List<GenerationEvent.Login> earlier = List.of(login("changed", "first"), login("dropped", "second"));
         List<GenerationEvent.Login> present = List.of(login("changed", "third"), login("later", "fourth"));
-        get(catalog.databases().logins(id, LoginScope.ALL, present));
+        get(catalog.forDatabases().logins(id, LoginScope.ALL, present));
 
-        get(catalog.databases().keepLogins(id, earlier));
-        get(catalog.databases().keepLogins(id, earlier));
-        get(catalog.databases().logins(id, LoginScope.ALL, earlier));
+        get(catalog.forDatabases().keepLogins(id, earlier));
+        get(catalog.forDatabases().keepLogins(id, earlier));
+        get(catalog.forDatabases().logins(id, LoginScope.ALL, earlier));
         assertEquals(List.of("third", "-", "-"), verifiers(roles));
 
-        get(catalog.databases().keepLogins(id, present));
+        get(catalog.forDatabases().keepLogins(id, present));
         assertEquals(List.of("third", "-", "fourth"), verifiers(roles));
-        assertEquals(Set.copyOf(present), Set.copyOf(get(catalog.databases().ownLoginsOf(id))));
+        assertEquals(Set.copyOf(present), Set.copyOf(get(catalog.forDatabases().ownLoginsOf(id))));
 
-        get(catalog.databases().keepLogins(id, earlier));
-        get(catalog.databases().logins(id, LoginScope.named(List.of("later")), List.of()));
-        get(catalog.databases().keepLogins(id, present));
+        get(catalog.forDatabases().keepLogins(id, earlier));
+        get(catalog.forDatabases().logins(id, LoginScope.named(List.of("later")), List.of()));
+        get(catalog.forDatabases().keepLogins(id, present));
         assertEquals(List.of("third", "-", "-"), verifiers(roles), "a role that a session has dropped stays out");
     }
 
@@ -370,14 +371,14 @@ class CatalogTest {
         get(addDatabase(catalog.databases(), branch));
         String id = parent.databaseId();
         List<GenerationEvent.Login> restored = List.of(login("changed", "first"), login("dropped", "second"));
-        get(catalog.databases().logins(id, LoginScope.ALL, List.of(login("changed", "third"))));
-        get(catalog.databases().keepLogins(id, restored));
+        get(catalog.forDatabases().logins(id, LoginScope.ALL, List.of(login("changed", "third"))));
+        get(catalog.forDatabases().keepLogins(id, restored));
         List<Long> outdated = get(catalog.roles().wanted(id)).orElseThrow().outdated().stream()
                 .map(login -> login.id())
                 .toList();
         get(catalog.roles().replaced(id, outdated));
 
-        get(catalog.databases().replaceLogins(branch.databaseId(), id, restored));
+        get(catalog.forDatabases().replaceLogins(branch.databaseId(), id, restored));
 
         assertEquals(List.of(), get(catalog.roles().wanted(id)).orElseThrow().outdated());
         assertEquals(List.of("third", "-"), verifiers(List.of("changed", "dropped")));
@@ -388,15 +389,15 @@ class CatalogTest {
         DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
         get(addDatabase(catalog.databases(), spec));
         String id = spec.databaseId();
-        get(catalog.databases().logins(id, LoginScope.ALL, List.of(login("a", "1"), login("b", "1"))));
+        get(catalog.forDatabases().logins(id, LoginScope.ALL, List.of(login("a", "1"), login("b", "1"))));
         assertEquals(List.of("1", "1", "-"), verifiers(List.of("a", "b", "c")));
         List<GenerationEvent.Login> restored =
                 List.of(login("b", "2"), new GenerationEvent.Login("c", "2", Optional.of(1L << 33)));
 
-        get(catalog.databases().replaceLogins(id, "parent", restored));
+        get(catalog.forDatabases().replaceLogins(id, "parent", restored));
 
         assertEquals(List.of("-", "2", "2"), verifiers(List.of("a", "b", "c")));
-        assertEquals(Set.copyOf(restored), Set.copyOf(get(catalog.databases().loginsOf(id))));
+        assertEquals(Set.copyOf(restored), Set.copyOf(get(catalog.forDatabases().loginsOf(id))));
     }
 
     private List<String> verifiers(List<String> roles) {
@@ -717,7 +718,7 @@ class CatalogTest {
         rows.masterKey().hold(List.of(key, next));
         try (Connection frozen = DriverManager.getConnection(url, "postgres", "")) {
             frozen.setAutoCommit(false);
-            Optional<String> before = PlatformKeyRows.lockMasterKey(frozen);
+            Optional<String> before = KeyFingerprints.lockMasterKey(frozen);
 
             Throwable refusal = failure(rows.replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(next)));
             assertInstanceOf(CatalogUnavailable.class, refusal);
@@ -739,7 +740,7 @@ class CatalogTest {
     void givenANodeThatFrozeWhileSealing_thenOverwritingTheKeysGivesUp() throws SQLException {
         try (Connection frozen = DriverManager.getConnection(url, "postgres", "")) {
             frozen.setAutoCommit(false);
-            assertEquals(Optional.empty(), PlatformKeyRows.lockMasterKey(frozen));
+            assertEquals(Optional.empty(), KeyFingerprints.lockMasterKey(frozen));
 
             Throwable refusal = failure(catalog.platformKeys()
                     .overwrite("key", "ca")
@@ -827,7 +828,7 @@ class CatalogTest {
             }
             assertEquals(
                     found,
-                    PlatformKeyRows.SEALED.stream()
+                    SealedColumn.ALL.stream()
                             .map(known -> known.table() + "." + known.column())
                             .collect(Collectors.toSet()));
         }
@@ -867,14 +868,15 @@ class CatalogTest {
 
     @Test
     void givenAMemberWithoutAFormat_thenItsFeaturesAreRefused_andTheirFirstUseLaterRecordsTheVersion() {
-        UpgradeGate mixed = new UpgradeGate(catalog, asked -> asked == Format.V18 ? List.of("db2:7355") : List.of());
+        UpgradeGate mixed =
+                new UpgradeGate(catalog.formats(), asked -> asked == Format.V18 ? List.of("db2:7355") : List.of());
         Throwable refusal = failure(mixed.require("this", Format.V18));
         assertInstanceOf(CatalogConflict.class, refusal);
         assertTrue(String.valueOf(refusal.getMessage()).contains("db2:7355"));
-        assertFalse(get(catalog.requires(Format.V18)));
+        assertFalse(get(catalog.formats().requires(Format.V18)));
 
-        get(new UpgradeGate(catalog, asked -> List.of()).require("this", Format.V18));
-        assertTrue(get(catalog.requires(Format.V18)));
+        get(new UpgradeGate(catalog.formats(), asked -> List.of()).require("this", Format.V18));
+        assertTrue(get(catalog.formats().requires(Format.V18)));
     }
 
     @Test
@@ -968,17 +970,18 @@ class CatalogTest {
                     SELECT pg_advisory_lock(99)""");
             CompletionStage<?> creation = catalog.tenants().create("demo");
             Awaitility.await()
-                    .until(() -> catalog.ping(Duration.ZERO)
+                    .until(() -> catalog.ping()
+                            .run(Duration.ZERO)
                             .handle((done, failure) -> failure instanceof CatalogUnavailable)
                             .toCompletableFuture()
                             .get());
-            get(catalog.ping(Duration.ofMinutes(1)));
+            get(catalog.ping().run(Duration.ofMinutes(1)));
 
             statement.execute("SELECT pg_advisory_unlock(99)");
             get(creation);
             statement.execute("DROP FUNCTION hang CASCADE");
         }
-        get(catalog.ping());
+        get(catalog.ping().run());
     }
 
     @Test
@@ -998,7 +1001,7 @@ class CatalogTest {
                     catalog.apiKeys().find("a key"),
                     catalog.tenants().find("quiet"),
                     catalog.databases().find(quiet.id(), "app"),
-                    catalog.databases().loginsOf("a database"));
+                    catalog.forDatabases().loginsOf("a database"));
             statement.execute("COMMIT");
 
             others.forEach(answer -> get(answer));
@@ -1008,58 +1011,57 @@ class CatalogTest {
     @Test
     void givenAClosedCatalog_whenAsked_thenUnavailable() {
         catalog.close();
-        assertInstanceOf(CatalogUnavailable.class, failure(catalog.ping()));
+        assertInstanceOf(CatalogUnavailable.class, failure(catalog.ping().run()));
     }
 
     @Test
     void givenTimesOfJobs_whenReportsArriveInAnyOrder_thenTheTimeIsNeverLateAndOnlyDueDatabasesAreListed() {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-        DatabaseRows rows = catalog.databases();
         DatabaseSpec plain = spec(tenant, "plain");
         DatabaseSpec off = spec(tenant, "off").with(JobSetting.turnedOff(plain.tunables()));
         DatabaseSpec app = spec(tenant, "app");
-        List.of(plain, off, app).forEach(spec -> get(addDatabase(rows, spec)));
+        List.of(plain, off, app).forEach(spec -> get(addDatabase(catalog.databases(), spec)));
         String id = app.databaseId();
         Instant past = Instant.parse("2020-01-01T00:00:00Z");
         Instant future = Instant.parse("2120-01-01T00:00:00Z");
-        Supplier<List<String>> due = () -> get(rows.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream()
+        Supplier<List<String>> due = () -> get(catalog.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream()
                 .map(JobRows.Due::databaseId)
                 .toList();
 
-        get(rows.jobsInDoubt(plain.databaseId(), 2));
-        get(rows.nextJob(off.databaseId(), 2, 1, Optional.of(past)));
-        get(rows.nextJob(id, 2, 2, Optional.of(past)));
-        get(rows.nextJob(id, 2, 1, Optional.of(future)));
+        get(catalog.forDatabases().jobsInDoubt(plain.databaseId(), 2));
+        get(catalog.forDatabases().nextJob(off.databaseId(), 2, 1, Optional.of(past)));
+        get(catalog.forDatabases().nextJob(id, 2, 2, Optional.of(past)));
+        get(catalog.forDatabases().nextJob(id, 2, 1, Optional.of(future)));
         assertEquals(List.of(id), due.get());
 
-        get(rows.nextJob(id, 3, 1, Optional.of(future)));
-        get(rows.jobsInDoubt(id, 2));
-        assertEquals(Map.of(id, future), get(rows.jobs().of(List.of(id, plain.databaseId()))));
+        get(catalog.forDatabases().nextJob(id, 3, 1, Optional.of(future)));
+        get(catalog.forDatabases().jobsInDoubt(id, 2));
+        assertEquals(Map.of(id, future), get(catalog.jobs().of(List.of(id, plain.databaseId()))));
         assertEquals(List.of(), due.get());
 
-        get(rows.nextJob(id, 3, 2, Optional.empty()));
-        assertFalse(get(rows.hasJobs(List.of(id))));
-        get(rows.jobsInDoubt(id, 3));
-        get(rows.nextJob(id, 3, 3, Optional.of(future)));
+        get(catalog.forDatabases().nextJob(id, 3, 2, Optional.empty()));
+        assertFalse(get(catalog.forDatabases().hasJobs(List.of(id))));
+        get(catalog.forDatabases().jobsInDoubt(id, 3));
+        get(catalog.forDatabases().nextJob(id, 3, 3, Optional.of(future)));
         assertEquals(List.of(id), due.get());
 
-        get(rows.nextJob(id, 4, 1, Optional.of(past)));
-        get(rows.jobsUnreadable(id, 4, 2));
+        get(catalog.forDatabases().nextJob(id, 4, 1, Optional.of(past)));
+        get(catalog.forDatabases().jobsUnreadable(id, 4, 2));
         assertEquals(List.of(), due.get(), "a database whose jobs have long been unreadable gets a pause");
-        assertEquals(Map.of(id, past), get(rows.jobs().of(List.of(id))));
-        get(rows.jobObstacle(id, Optional.of(JobObstacle.LOCK)));
-        get(rows.jobObstacle(off.databaseId(), Optional.of(JobObstacle.RIGHTS)));
-        assertEquals(Optional.of(JobObstacle.LOCK), get(rows.jobs().obstacle(id)));
-        assertEquals(Map.of(JobObstacle.LOCK, 1L), get(rows.jobs().countBlocked()));
-        get(rows.jobObstacle(id, Optional.empty()));
-        assertEquals(Optional.empty(), get(rows.jobs().obstacle(id)));
+        assertEquals(Map.of(id, past), get(catalog.jobs().of(List.of(id))));
+        get(catalog.forDatabases().jobObstacle(id, Optional.of(JobObstacle.LOCK)));
+        get(catalog.forDatabases().jobObstacle(off.databaseId(), Optional.of(JobObstacle.RIGHTS)));
+        assertEquals(Optional.of(JobObstacle.LOCK), get(catalog.jobs().obstacle(id)));
+        assertEquals(Map.of(JobObstacle.LOCK, 1L), get(catalog.jobs().countBlocked()));
+        get(catalog.forDatabases().jobObstacle(id, Optional.empty()));
+        assertEquals(Optional.empty(), get(catalog.jobs().obstacle(id)));
         assertEquals(
                 List.of(false, true, true),
                 Stream.of(plain, off, app)
-                        .map(spec -> get(rows.jobs().mayHaveJobs(spec.databaseId())))
+                        .map(spec -> get(catalog.jobs().mayHaveJobs(spec.databaseId())))
                         .toList());
-        get(rows.jobs().markDue(plain.databaseId()));
-        assertTrue(get(rows.jobs().mayHaveJobs(plain.databaseId())));
+        get(catalog.jobs().markDue(plain.databaseId()));
+        assertTrue(get(catalog.jobs().mayHaveJobs(plain.databaseId())));
     }
 
     @Test
@@ -1083,7 +1085,8 @@ class CatalogTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {Databases.class},
                 (proxy, method, arguments) -> CompletableFuture.completedStage(new DatabaseReply.Unavailable("busy")));
-        Reconciler reconciler = new Reconciler(catalog, busy);
+        Reconciler reconciler = new Reconciler(
+                catalog.databases(), catalog.subscribers(), catalog.sqlLogins(), catalog.apiKeys(), busy);
         SimpleMeterRegistry meters = new SimpleMeterRegistry();
         reconciler.bindTo(meters);
 
@@ -1111,7 +1114,15 @@ class CatalogTest {
                     calls.add(method.getName());
                     return CompletableFuture.completedStage(new DatabaseReply.NotFound());
                 });
-        assertEquals(4, get(new Reconciler(catalog, nobodyThere).run()));
+        assertEquals(
+                4,
+                get(new Reconciler(
+                                catalog.databases(),
+                                catalog.subscribers(),
+                                catalog.sqlLogins(),
+                                catalog.apiKeys(),
+                                nobodyThere)
+                        .run()));
         assertEquals(
                 List.of("create", "delete", "describe", "describe"),
                 calls.stream().sorted().toList());
@@ -1126,22 +1137,21 @@ class CatalogTest {
     void givenAJobTimeThatWasSavedByAClockThatWasAhead_whenItIsCorrected_thenOnlyThatDatabaseIsDue()
             throws SQLException {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-        DatabaseRows rows = catalog.databases();
         DatabaseSpec right = spec(tenant, "right");
         DatabaseSpec wrong = spec(tenant, "wrong");
-        List.of(right, wrong).forEach(spec -> get(addDatabase(rows, spec)));
+        List.of(right, wrong).forEach(spec -> get(addDatabase(catalog.databases(), spec)));
         Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(30));
         Optional<Instant> next = Optional.of(ahead.instant().plusSeconds(60));
-        get(rows.nextJob(right.databaseId(), 2, 1, next));
+        get(catalog.forDatabases().nextJob(right.databaseId(), 2, 1, next));
         try (Catalog early = Catalog.open(settings(Duration.ZERO), new MasterKey(key, RANDOM), RANDOM, ahead)) {
-            get(early.databases().nextJob(wrong.databaseId(), 2, 1, next));
+            get(early.forDatabases().nextJob(wrong.databaseId(), 2, 1, next));
         }
 
-        get(rows.jobs().markSavedInFuture());
+        get(catalog.jobs().markSavedInFuture());
 
         assertEquals(
                 List.of(wrong.databaseId()),
-                get(rows.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream()
+                get(catalog.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream()
                         .map(JobRows.Due::databaseId)
                         .toList());
     }
@@ -1185,7 +1195,7 @@ class CatalogTest {
         get(addDatabase(catalog.databases(), app));
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             // This is all that an earlier release has left of its last run.
-            MeterRows.writeHeartbeat(connection, present);
+            ClockRow.writeHeartbeat(connection, present);
             Queries.update(
                     connection,
                     "INSERT INTO catalog.wake (database_id, at, phases) VALUES (?, ?, '{}')",

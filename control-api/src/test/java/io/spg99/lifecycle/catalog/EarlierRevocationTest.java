@@ -27,7 +27,7 @@ class EarlierRevocationTest {
         String url = TestPostgres.freshDatabase();
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
-            Catalog.migrateTo(8, connection);
+            Migrations.run(connection, 8);
             statement.execute("""
                     INSERT INTO catalog.account (id, plan, created_at) VALUES ('%1$s', 'standard_payg', now());
                     INSERT INTO catalog.api_key

@@ -200,7 +200,7 @@ class ManyDatabasesTest {
         work.put("builds", databases::builds);
         work.put("groups", () -> catalog.groups().counts());
         work.put("unsettled", () -> databases.unsettled("", 100));
-        work.put("subscribers", () -> databases.subscribers("", 100));
+        work.put("subscribers", () -> catalog.subscribers().ids("", 100));
         work.put("followers", () -> catalog.imports().followers());
         work.put("usage", () -> catalog.metrics().tidy());
         work.put("requested checks", () -> catalog.integrity().claimRequested());
@@ -330,7 +330,7 @@ class ManyDatabasesTest {
         String url = TestPostgres.freshDatabase();
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
-            Catalog.migrateTo(8, connection);
+            Migrations.run(connection, 8);
             statement.execute("""
                     INSERT INTO catalog.account (id, plan, created_at) VALUES ('a', 'standard_payg', now());
                     INSERT INTO catalog.tenant VALUES ('t', 'a', 'acme', 'tnt_a', '', '', false, now());

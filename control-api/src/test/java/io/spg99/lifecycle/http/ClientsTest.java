@@ -171,7 +171,7 @@ class ClientsTest {
                         assertEquals(List.of(lock, cron), messages(Map.of("subscriptions", List.of("disabled")), 2)));
 
         services.catalog()
-                .databases()
+                .forDatabases()
                 .subscribed(shopId, true)
                 .toCompletableFuture()
                 .join();

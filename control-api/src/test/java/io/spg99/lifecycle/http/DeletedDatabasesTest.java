@@ -236,7 +236,8 @@ class DeletedDatabasesTest {
 
         get(CATALOG.deleted().undelete(hidden, hidden.spec().withName("store")));
         get(CATALOG.databases().project(hidden.shown(), 1, OperationReport.NONE));
-        get(new Reconciler(CATALOG, ACTORS).run());
+        get(new Reconciler(CATALOG.databases(), CATALOG.subscribers(), CATALOG.sqlLogins(), CATALOG.apiKeys(), ACTORS)
+                .run());
 
         assertEquals("stopped", send(200, "GET", "/v2/tenants/late/dbs/store").text("state"));
     }

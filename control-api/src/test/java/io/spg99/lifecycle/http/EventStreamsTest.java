@@ -79,7 +79,7 @@ class EventStreamsTest {
 
     private void assertGoesOn(Stream<String> logs, String databaseId) {
         LogLine line = new LogLine(Instant.now(), "ERROR", "", 7, "afterwards");
-        services.catalog().databases().logged(databaseId, List.of(line));
+        services.catalog().forDatabases().logged(databaseId, List.of(line));
         try (logs) {
             assertTrue(logs.anyMatch(text -> text.contains("afterwards")));
         }

@@ -52,7 +52,11 @@ class Format7SettingsTest {
     }
 
     private static boolean usesFormat18() {
-        return SERVICES.catalog().requires(Format.V18).toCompletableFuture().join();
+        return SERVICES.catalog()
+                .formats()
+                .requires(Format.V18)
+                .toCompletableFuture()
+                .join();
     }
 
     /** It runs first, because nothing lowers the catalog's version again. */

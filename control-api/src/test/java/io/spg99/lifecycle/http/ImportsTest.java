@@ -125,7 +125,7 @@ class ImportsTest {
     void theEndOfAnImportTurnsJobsOn_unlessTheSourceMayStillRunThem(String status, boolean hasJobs, boolean on) {
         if (hasJobs) {
             SERVICES.catalog()
-                    .databases()
+                    .forDatabases()
                     .nextJob(id, 2, 1, Optional.of(Instant.now().plusSeconds(3600)))
                     .toCompletableFuture()
                     .join();

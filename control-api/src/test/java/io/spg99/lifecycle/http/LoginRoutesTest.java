@@ -176,7 +176,12 @@ class LoginRoutesTest {
         Awaitility.await("its expiry")
                 .until(() -> !api.get(LOGINS + "?limit=500").body().contains(id));
 
-        new Reconciler(services.catalog(), services.databases())
+        new Reconciler(
+                        services.catalog().databases(),
+                        services.catalog().subscribers(),
+                        services.catalog().sqlLogins(),
+                        services.catalog().apiKeys(),
+                        services.databases())
                 .run()
                 .toCompletableFuture()
                 .join();

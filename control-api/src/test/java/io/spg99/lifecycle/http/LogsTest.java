@@ -53,7 +53,7 @@ class LogsTest {
     }
 
     private void log(String databaseId, LogLine... lines) {
-        services.catalog().databases().logged(databaseId, List.of(lines));
+        services.catalog().forDatabases().logged(databaseId, List.of(lines));
     }
 
     private List<String> messages(String path) {

@@ -52,7 +52,7 @@ class QueriesTest {
 
     private void save(String databaseId, StatementFigures... figures) {
         services.catalog()
-                .databases()
+                .forDatabases()
                 .executed(databaseId, List.of(figures))
                 .toCompletableFuture()
                 .join();

@@ -105,7 +105,13 @@ class RenamesTest {
         get(SERVICES.catalog().databases().rename(id, "draft", "final"));
 
         assertRefused(Refused.Kind.CONFLICT, "another request", draft, "other");
-        get(new Reconciler(SERVICES.catalog(), ACTORS).run());
+        get(new Reconciler(
+                        SERVICES.catalog().databases(),
+                        SERVICES.catalog().subscribers(),
+                        SERVICES.catalog().sqlLogins(),
+                        SERVICES.catalog().apiKeys(),
+                        ACTORS)
+                .run());
 
         assertEquals("final", ACTORS.spec(id).name());
     }

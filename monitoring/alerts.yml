@@ -173,6 +173,14 @@ groups:
           summary: A message between nodes is too large
           description: A node could not send a message, so the request that needed it has failed.
           runbook_url: operations/alerts.md#spg99messagetoolarge
+      - alert: Spg99ActorRestarting
+        expr: max by (job, node) (spg99_health_problems{kind="actor"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: An actor of {{ $labels.node }} keeps restarting
+          description: The node runs, but the work of this actor may be late or missing.
+          runbook_url: operations/alerts.md#spg99actorrestarting
       - alert: Spg99OperationStalled
         expr: max by (job) (spg99_health_problems{kind="operation"}) > 0
         labels:

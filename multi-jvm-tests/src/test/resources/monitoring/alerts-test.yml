@@ -257,6 +257,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="actor", node="db2"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99ActorRestarting", job="spg99", node="db2"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_health_problems{job="spg99", instance="db1", kind="operation"}'
         values: _x10 1+0x39 stale
       - *up

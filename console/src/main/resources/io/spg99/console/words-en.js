@@ -102,6 +102,7 @@ export default {
   problem_database: 'A database does not answer',
   problem_operation: 'An operation makes no progress',
   problem_message: 'A message between nodes is too large',
+  problem_actor: 'An actor keeps restarting',
   problem_commits_wait: 'Commits are waiting',
   problem_writer_unreachable: 'A Gateway cannot reach a writer',
   problem_safekeeper_missing: 'Only two Safekeepers get the WAL',

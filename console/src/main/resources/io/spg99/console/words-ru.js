@@ -102,6 +102,7 @@ export default {
   problem_database: 'База данных не отвечает',
   problem_operation: 'Операция не продвигается',
   problem_message: 'Сообщение между узлами слишком велико',
+  problem_actor: 'Актор постоянно перезапускается',
   problem_commits_wait: 'Фиксация транзакций задерживается',
   problem_writer_unreachable: 'Шлюз не может подключиться к основному серверу',
   problem_safekeeper_missing: 'WAL получают только два Safekeeper',

@@ -29,7 +29,7 @@ public enum OnFailure {
         this.mayStop = mayStop;
     }
 
-    public boolean restarts() {
+    boolean restarts() {
         return restarts;
     }
 

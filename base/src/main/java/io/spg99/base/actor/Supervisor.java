@@ -16,8 +16,8 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,9 +30,9 @@ public final class Supervisor implements Extension {
     private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
 
     /** An actor keeps restarting if it has failed this often within {@link #RECENT}. */
-    public static final int REPEATED = 3;
+    static final int REPEATED = 3;
 
-    public static final Duration RECENT = Duration.ofMinutes(10);
+    private static final Duration RECENT = Duration.ofMinutes(10);
 
     private static final SupervisorStrategy BACKOFF = SupervisorStrategy.restartWithBackoff(
                     Duration.ofMillis(100), Duration.ofSeconds(5), 0.1)
@@ -51,7 +51,6 @@ public final class Supervisor implements Extension {
 
     private final ActorSystem<?> system;
     private final CoordinatedShutdown shutdown;
-    private final Map<String, OnFailure> policies = new ConcurrentHashMap<>();
 
     /** The times of each actor's last {@link #REPEATED} restarts, the newest first, by {@link System#nanoTime}. */
     private final Map<String, List<Long>> restarts = new ConcurrentHashMap<>();
@@ -76,14 +75,27 @@ public final class Supervisor implements Extension {
         return system.systemActorOf(supervise(behavior, name, policy), name, props);
     }
 
+    /**
+     * Starts a child that a node-wide actor needs for as long as it runs, and does not replace. Its name in logs and in
+     * health is its path. Its stop never ends the node, because every child stops with its parent.
+     */
+    public static <T> ActorRef<T> spawnChild(
+            ActorContext<?> parent, Behavior<T> behavior, String name, OnFailure policy, Props props) {
+        String path = parent.getSelf().path().child(name).elements().drop(1).mkString("/");
+        return parent.spawn(of(parent.getSystem()).guard(behavior, path, policy, () -> {}), name, props);
+    }
+
     /** Gives a policy to an actor that Pekko starts, such as a cluster singleton. */
     public <T> Behavior<T> supervise(Behavior<T> behavior, String name, OnFailure policy) {
-        policies.put(name, policy);
+        return guard(behavior, name, policy, policy.mayStop() ? () -> {} : () -> onStopped(name));
+    }
+
+    private <T> Behavior<T> guard(Behavior<T> behavior, String name, OnFailure policy, Runnable stopped) {
         Behavior<T> running = policy.restarts()
                 ? Behaviors.supervise(FailureInterceptor.around(behavior, cause -> onRestart(name, cause), () -> {}))
-                        .onFailure(BACKOFF)
+                        .onFailure(Throwable.class, BACKOFF)
                 : behavior;
-        return FailureInterceptor.around(running, cause -> endNode(name, cause), () -> onStopped(name, policy));
+        return FailureInterceptor.around(running, cause -> onFailed(name, cause), stopped);
     }
 
     private void onRestart(String name, Throwable cause) {
@@ -96,29 +108,27 @@ public final class Supervisor implements Extension {
                         .toList());
     }
 
-    private void onStopped(String name, OnFailure policy) {
-        if (!policy.mayStop()) {
-            endNode(name, null);
+    private void onFailed(String name, Throwable cause) {
+        LOG.error("an actor failed, so the node stops: actor={}", name, cause);
+        endNode("the actor '%s' failed".formatted(name));
+    }
+
+    private void onStopped(String name) {
+        if (!isEnding()) {
+            LOG.error("an actor stopped unexpectedly, so the node stops: actor={}", name);
+            endNode("the actor '%s' stopped unexpectedly".formatted(name));
         }
     }
 
-    /**
-     * Pekko's orderly shutdown stops the writers and leaves the cluster, as it does after a removal of this node.
-     *
-     * @param cause is null if the actor has stopped without an exception
-     */
-    private void endNode(String name, @Nullable Throwable cause) {
-        String what = cause == null ? "stopped unexpectedly" : "failed";
-        if (shutdown.getShutdownReason().isEmpty()
-                && failure.complete("the actor '%s' %s, so the node has stopped".formatted(name, what))) {
-            LOG.error("an actor {}, so the node stops: actor={}", what, name, cause);
+    /** Pekko's orderly shutdown stops the writers and leaves the cluster, as it does after a removal of this node. */
+    private void endNode(String cause) {
+        if (!isEnding() && failure.complete(cause + ", so the node has stopped")) {
             var _ = shutdown.runAll(ActorFailed.INSTANCE);
         }
     }
 
-    /** Returns the policy of each actor that was started, by its name. */
-    public Map<String, OnFailure> policies() {
-        return Map.copyOf(policies);
+    private boolean isEnding() {
+        return shutdown.getShutdownReason().isPresent();
     }
 
     /** Returns the names of the actors that keep restarting, in alphabetical order. */

@@ -79,8 +79,7 @@ public final class MemberStandings {
             ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                     Receptionist.Listing.class, listing -> new Listed(listing.getAllServiceInstances(STARTED)));
             system.receptionist().tell(Receptionist.subscribe(STARTED, listings));
-            return Behaviors.withTimers(
-                    timers -> Behaviors.receiveMessage(message -> standings.onMessage(message, timers)));
+            return Behaviors.withTimers(standings::begin);
         });
         Supervisor.of(system).spawn(behavior, "member-standings", OnFailure.RESTART);
     }
@@ -89,6 +88,14 @@ public final class MemberStandings {
     public static void announceStarted(ActorSystem<?> system) {
         ActorRef<Object> mark = Supervisor.of(system).spawn(Behaviors.ignore(), "started", OnFailure.RESTART);
         system.receptionist().tell(Receptionist.register(STARTED, mark));
+    }
+
+    /** After a restart, the subscription reports the present members again, but the timers are gone. */
+    private Behavior<Message> begin(TimerScheduler<Message> timers) {
+        announcing.clear();
+        down.clear();
+        removals.keySet().forEach(address -> timers.startSingleTimer(new Forget(address), REMOVALS_COUNT));
+        return Behaviors.receiveMessage(message -> onMessage(message, timers));
     }
 
     private Behavior<Message> onMessage(Message message, TimerScheduler<Message> timers) {

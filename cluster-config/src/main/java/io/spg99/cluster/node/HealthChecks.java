@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
 import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
+import io.spg99.cluster.health.ActorFaults;
 import io.spg99.cluster.health.Certificates;
 import io.spg99.cluster.health.ClusterHealth;
 import io.spg99.cluster.health.ClusterView;
@@ -58,6 +60,7 @@ final class HealthChecks {
     private final SafekeeperRole safekeepers;
     private final SafekeeperGroups groups;
     private final Drain drain;
+    private final ActorFaults actors;
 
     /** Present on a control node. */
     private final Optional<ClusterHealth> cluster;
@@ -81,6 +84,7 @@ final class HealthChecks {
         this.safekeepers = safekeepers;
         this.groups = new SafekeeperGroups(discovery);
         this.drain = drain;
+        this.actors = new ActorFaults(settings.name(), Supervisor.of(node.system()));
         this.cluster = settings.has(Role.CONTROL)
                 ? Optional.of(new ClusterHealth(
                         node.resources().meters(), node.config().getDuration("spg99.health.backup-copy-age")))
@@ -130,12 +134,12 @@ final class HealthChecks {
         faults.addAll(new DatabaseFaults(
                         settings.name(), SystemDatabase.ID, node.resources().databaseProblems())
                 .find(lacksSafekeeper));
-        // The start creates some of the files. Release 0.6.0 cannot read a report with an unknown kind.
+        // Release 0.6.0 cannot read a report with an unknown kind.
+        boolean newKinds = NodeList.membersWithout(node.system(), Format.V18).isEmpty();
+        faults.addAll(actors.find(newKinds ? Health.Kind.ACTOR : Health.Kind.MESSAGE, ClusterClock.now()));
+        // The start creates some of the files.
         if (started) {
-            faults.addAll(files.faults(
-                    NodeList.membersWithout(node.system(), Format.V18).isEmpty()
-                            ? Health.Kind.NODE_FILE
-                            : Health.Kind.DISK));
+            faults.addAll(files.faults(newKinds ? Health.Kind.NODE_FILE : Health.Kind.DISK));
         }
         return faults;
     }
@@ -193,7 +197,7 @@ final class HealthChecks {
 
     /** A control node knows the problems of the whole cluster, and any other node only its own. */
     List<Health.Problem> problems() {
-        return cluster.map(ClusterHealth::problems).orElseGet(() -> own.problems());
+        return cluster.map(ClusterHealth::problems).map(actors::addedTo).orElseGet(() -> own.problems());
     }
 
     void onStarted() {

@@ -3,8 +3,12 @@ package io.spg99.cluster.node;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PreRestart;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
@@ -35,20 +39,32 @@ final class LostComputes {
                     .tell(Subscribe.create(
                             context.messageAdapter(ClusterEvent.MemberRemoved.class, Removed::new),
                             ClusterEvent.MemberRemoved.class));
-            return Behaviors.withTimers(timers -> Behaviors.receiveMessage(message -> {
-                if (message instanceof Removed removed) {
-                    if (!removed.event().member().getRoles().contains(Role.COMPUTE.word())) {
-                        return Behaviors.same();
-                    }
-                    context.getLog()
-                            .info(
-                                    "a node that ran databases has left the cluster: {}",
-                                    removed.event().member().address());
-                    AGAIN.forEach(after -> timers.startSingleTimer(after, new Again(after), after));
-                }
-                lost.run();
-                return Behaviors.same();
-            }));
+            return Behaviors.withTimers(timers -> Behaviors.receive(Message.class)
+                    .onMessage(
+                            Removed.class,
+                            removed ->
+                                    onRemoved(context, timers, removed.event().member(), lost))
+                    .onMessage(Again.class, _ -> report(lost))
+                    // The failure may have cost a report, and one too many does no harm.
+                    .onSignal(
+                            PreRestart.class,
+                            _ -> report(() -> context.getSelf().tell(new Again(Duration.ZERO))))
+                    .build());
         });
+    }
+
+    private static Behavior<Message> onRemoved(
+            ActorContext<Message> context, TimerScheduler<Message> timers, Member member, Runnable lost) {
+        if (!member.hasRole(Role.COMPUTE.word())) {
+            return Behaviors.same();
+        }
+        context.getLog().info("a node that ran databases has left the cluster: {}", member.address());
+        AGAIN.forEach(after -> timers.startSingleTimer(after, new Again(after), after));
+        return report(lost);
+    }
+
+    private static Behavior<Message> report(Runnable lost) {
+        lost.run();
+        return Behaviors.same();
     }
 }

@@ -95,7 +95,20 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     public Cancellable scheduleWithFixedDelay(
             FiniteDuration initialDelay, FiniteDuration delay, Runnable task, ExecutionContext executor) {
         requirePositive(delay);
-        return super.scheduleWithFixedDelay(initialDelay, delay, task, executor);
+        return super.scheduleWithFixedDelay(initialDelay, delay, () -> runPeriodic(task), executor);
+    }
+
+    /** Pekko's own scheduler never repeats a task that has thrown, and the node would run on without it. */
+    private void runPeriodic(Runnable task) {
+        try {
+            task.run();
+        } catch (SchedulerException receiverStopped) {
+            throw receiverStopped;
+        } catch (RuntimeException e) {
+            if (!closed) {
+                log.error(e, "a periodic task has failed, and it runs again at its next time");
+            }
+        }
     }
 
     private static void requirePositive(FiniteDuration interval) {
@@ -225,7 +238,7 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
         @Override
         public void run() {
             try {
-                task.run();
+                runPeriodic(task);
                 advance(interval);
             } catch (SchedulerException e) {
                 // The actor that gets the timer's messages has stopped.

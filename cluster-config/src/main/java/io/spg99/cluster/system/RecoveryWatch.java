@@ -93,11 +93,11 @@ public final class RecoveryWatch {
             Runnable onSuperseded,
             Runnable onRead) {
 
-        /** @param requests how many have not ended */
+        /** @param requests how many have not ended, without those from before a restart */
         Behavior<Message> watching(int requests) {
             return Behaviors.receiveMessage(message -> switch (message) {
                 case Tick tick -> check(requests);
-                case Read read -> read.superseded() ? tellAllNodes() : renew(read.began(), requests - 1);
+                case Read read -> read.superseded() ? tellAllNodes() : renew(read.began(), Math.max(0, requests - 1));
                 case WaitedEnough waited -> renew(waited.began(), requests);
                 case Listed listed -> listed.superseded() ? superseded() : Behaviors.same();
             });

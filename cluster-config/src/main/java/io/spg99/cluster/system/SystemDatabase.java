@@ -1,5 +1,7 @@
 package io.spg99.cluster.system;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.login.PoolMode;
@@ -106,6 +108,16 @@ public final class SystemDatabase {
 
     private record Failed(String step, Throwable reason) implements Message {}
 
+    /** The start is repeated while the Safekeepers or the bucket are away. Health names those, and not this actor. */
+    private static final class NotYetException extends RuntimeException {
+
+        private static final long serialVersionUID = 1L;
+
+        NotYetException(Failed failed) {
+            super("the system database cannot start yet, failed step: " + failed.step(), failed.reason());
+        }
+    }
+
     /**
      * What it needs beside what every database needs.
      *
@@ -141,12 +153,13 @@ public final class SystemDatabase {
     /** Called on each node that may host the database. The returned ref reaches the single running actor. */
     public static ActorRef<Database.Command> start(
             ActorSystem<?> system, DatabaseServices services, Surroundings surroundings) {
-        Behavior<Message> behavior = Behaviors.supervise(Behaviors.<Message>setup(context ->
+        Behavior<Message> retrying = Behaviors.supervise(Behaviors.<Message>setup(context ->
                         Behaviors.withTimers(timers -> Behaviors.withStash(
                                 MOST_STASHED,
                                 stash ->
                                         new SystemDatabase(context, timers, stash, services, surroundings).finding()))))
-                .onFailure(AGAIN);
+                .onFailure(NotYetException.class, AGAIN);
+        Behavior<Message> behavior = Supervisor.of(system).supervise(retrying, ACTOR, OnFailure.RESTART_UNTIL_DONE);
         return ClusterSingleton.get(system)
                 .init(SingletonActor.of(
                                 Behaviors.transformMessages(
@@ -191,8 +204,7 @@ public final class SystemDatabase {
                 })
                 .onMessage(Promised.class, this::onPromised)
                 .onMessage(Failed.class, failed -> {
-                    throw new IllegalStateException(
-                            "the system database cannot start yet, failed step: " + failed.step(), failed.reason());
+                    throw new NotYetException(failed);
                 })
                 .build();
     }

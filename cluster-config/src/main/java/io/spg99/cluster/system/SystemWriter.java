@@ -104,7 +104,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
                                 (ignored, command) -> database.tell(new Database.FromGateway(command)),
                                 new LeaseMetrics(new SimpleMeterRegistry())),
                         "system-writer",
-                        OnFailure.END_NODE_UNTIL_DONE);
+                        OnFailure.END_NODE);
         synchronized (this) {
             registry = Optional.of(asking);
         }

@@ -78,6 +78,7 @@ public interface Health {
         DATABASE,
         OPERATION,
         MESSAGE,
+        ACTOR,
         BUCKET_KEY;
 
         @JsonValue

@@ -21,7 +21,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -84,7 +83,7 @@ public final class Scrubber {
     }
 
     public static Behavior<Command> create(Ports ports) {
-        Behavior<Command> running = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             context.setLoggerName(Scrubber.class);
             ActorRef<Command> self = context.getSelf();
             ports.rows().onRequest(() -> self.tell(Signal.REQUESTED));
@@ -93,7 +92,6 @@ public final class Scrubber {
             scrubber.count();
             return scrubber.in(new State(false, 0, Set.of()));
         }));
-        return Behaviors.supervise(running).onFailure(SupervisorStrategy.restartWithBackoff(TICK, TICK, 0));
     }
 
     private Behavior<Command> in(State state) {
@@ -161,10 +159,11 @@ public final class Scrubber {
                 Stream.concat(state.claims().stream(), Stream.of(claim)).collect(Collectors.toUnmodifiableSet()));
     }
 
+    /** The work may have begun before a restart, and is then not among the counted requests. */
     private State onEnded(State state, Ended ended) {
         State next = new State(
                 state.scrubbing() && !ended.scheduled(),
-                ended.scheduled() ? state.requests() : state.requests() - 1,
+                ended.scheduled() ? state.requests() : Math.max(0, state.requests() - 1),
                 state.claims().stream()
                         .filter(claim -> !ended.claim().equals(Optional.of(claim)))
                         .collect(Collectors.toUnmodifiableSet()));

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -188,10 +189,12 @@ public final class GatewayRegistry {
     }
 
     private ActorRef<ReplicaRoutes> spawnReceiver(Consumer<ReplicaRoutes> router) {
-        return context.spawnAnonymous(Behaviors.receiveMessage(routes -> {
+        Behavior<ReplicaRoutes> receiver = Behaviors.receiveMessage(routes -> {
             router.accept(routes.withLocations(leases::seen));
             return Behaviors.same();
-        }));
+        });
+        // Nobody replaces it, and the answer to the next demand makes up for lost routes.
+        return context.spawnAnonymous(Behaviors.supervise(receiver).onFailure(SupervisorStrategy.resume()));
     }
 
     /** Returns the database's actor for a new lease holder. */

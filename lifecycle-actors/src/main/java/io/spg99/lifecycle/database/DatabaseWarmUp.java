@@ -39,12 +39,12 @@ public final class DatabaseWarmUp {
     /** The result never fails, because a node works without this, only more slowly at first. */
     public static CompletionStage<Done> run(ActorSystem<?> system, DatabaseServices services, Executor blocking) {
         ActorRef<ActorRef<Done>> writer = Supervisor.of(system)
-                .spawn(new OneEvent(services.workerId()), "warm-up-journal", OnFailure.END_NODE_UNTIL_DONE);
+                .spawn(new OneEvent(services.workerId()), "warm-up-journal", OnFailure.RESTART_UNTIL_DONE);
         ActorRef<Database.Command> database = Supervisor.of(system)
                 .spawn(
                         Database.create(NO_DATABASE, system.ignoreRef(), services),
                         "warm-up-database",
-                        OnFailure.END_NODE_UNTIL_DONE);
+                        OnFailure.RESTART_UNTIL_DONE);
         return CompletableFuture.allOf(
                         CompletableFuture.runAsync(() -> buildSerializers(system), blocking),
                         AskPattern.<ActorRef<Done>, Done>ask(writer, replyTo -> replyTo, LIMIT, system.scheduler())

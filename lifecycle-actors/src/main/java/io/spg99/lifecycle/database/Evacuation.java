@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
@@ -19,6 +21,7 @@ import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -148,7 +151,8 @@ public final class Evacuation {
         this.host = host;
         this.databases = databases;
         this.states = states;
-        this.exchange = context.spawn(NodeStateExchange.create(states), "exchange");
+        this.exchange = Supervisor.spawnChild(
+                context, NodeStateExchange.create(states), "exchange", OnFailure.RESTART, Props.empty());
         this.answers = context.messageAdapter(Movable.class, Answered::new);
     }
 

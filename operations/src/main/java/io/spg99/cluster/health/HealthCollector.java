@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
@@ -66,7 +65,7 @@ public final class HealthCollector {
     }
 
     public static Behavior<Message> create(Ports ports) {
-        Behavior<Message> collecting = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             context.setLoggerName(HealthCollector.class);
             context.getSystem()
                     .receptionist()
@@ -76,7 +75,6 @@ public final class HealthCollector {
                     .in(new State(
                             Map.of(), Map.of(), false, RoomFaults.NONE, ReturningNodes.NONE, ProblemHistory.EMPTY));
         }));
-        return Behaviors.supervise(collecting).onFailure(SupervisorStrategy.restart());
     }
 
     private Behavior<Message> in(State state) {

@@ -19,7 +19,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -89,9 +88,8 @@ public final class StallWatch {
 
     /** @param operationStall for how long the progress of an operation may stay the same */
     public static Behavior<Message> create(Ports ports, Duration operationStall) {
-        return Behaviors.supervise(Behaviors.<Message>setup(context -> Behaviors.withTimers(
-                        timers -> new StallWatch(context, timers, ports, operationStall).pause(Map.of()))))
-                .onFailure(SupervisorStrategy.restart());
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> new StallWatch(context, timers, ports, operationStall).pause(Map.of())));
     }
 
     /** @param since when each sign of the last look was first seen */

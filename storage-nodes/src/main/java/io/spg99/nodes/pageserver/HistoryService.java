@@ -29,10 +29,9 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
-import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.PreRestart;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * but the work in progress. Each kind of work has threads of its own, so a branch never waits for a collection or for
  * the snapshots of other timelines, and archiving waits for none of them.
  */
-public final class HistoryService extends AbstractBehavior<HistoryCommand> {
+public final class HistoryService {
 
     private static final Logger LOG = LoggerFactory.getLogger(HistoryService.class);
 
@@ -87,26 +86,32 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     /** One thread, so that the limit on the rate holds for the node. */
     private final FairPool scrubber = threads("scrub", 1);
 
-    private final Cancellable sweeps;
-
     /** By a key that a repeated request has too. A worker's thread removes its entry. */
     private final Map<String, CompletableFuture<HistoryAnswer>> running = new ConcurrentHashMap<>();
 
     /** For the keys of verifications and repairs, the {@link System#nanoTime} of the last request. */
     private final Map<String, Long> lastAsked = new ConcurrentHashMap<>();
 
+    /** The threads and their work outlive a restart of the actor, so a repeated request does not run twice. */
     public static Behavior<HistoryCommand> create(HistoryWork work) {
-        return Behaviors.setup(context -> new HistoryService(context, work));
+        return Behaviors.setup(new HistoryService(work)::serve);
     }
 
-    private HistoryService(ActorContext<HistoryCommand> context, HistoryWork work) {
-        super(context);
+    private HistoryService(HistoryWork work) {
         this.work = work;
-        this.sweeps = context.getSystem()
+    }
+
+    private Behavior<HistoryCommand> serve(ActorContext<HistoryCommand> context) {
+        Cancellable sweeps = context.getSystem()
                 .scheduler()
                 .scheduleWithFixedDelay(
                         SWEEP_INTERVAL, SWEEP_INTERVAL, this::sweepUnlessBusy, context.getExecutionContext());
         context.getSystem().receptionist().tell(Receptionist.register(HistoryClient.KEY, context.getSelf()));
+        return Behaviors.receive(HistoryCommand.class)
+                .onMessage(HistoryCommand.class, this::onCommand)
+                .onSignal(PreRestart.class, _ -> onPreRestart(sweeps))
+                .onSignal(PostStop.class, _ -> onPostStop(sweeps))
+                .build();
     }
 
     private static FairPool threads(String name, int count) {
@@ -126,21 +131,13 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         return Requester.of(base.timeline().value());
     }
 
-    @Override
-    public Receive<HistoryCommand> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(HistoryCommand.class, this::onCommand)
-                .onSignal(PostStop.class, stop -> onPostStop())
-                .build();
-    }
-
     private Behavior<HistoryCommand> onCommand(HistoryCommand command) {
         var _ = start(command)
                 .copy()
                 .completeOnTimeout(
                         new HistoryAnswer.Working(), HistoryClient.ANSWER_TIME.toMillis(), TimeUnit.MILLISECONDS)
                 .thenAccept(command.replyTo()::tell);
-        return this;
+        return Behaviors.same();
     }
 
     private CompletableFuture<HistoryAnswer> start(HistoryCommand command) {
@@ -279,11 +276,16 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         }
     }
 
-    private Behavior<HistoryCommand> onPostStop() {
+    private static Behavior<HistoryCommand> onPreRestart(Cancellable sweeps) {
+        sweeps.cancel();
+        return Behaviors.same();
+    }
+
+    private Behavior<HistoryCommand> onPostStop(Cancellable sweeps) {
         sweeps.cancel();
         List.of(archivers, sealers, trials, scheduled, preparers, readers, collectors, inspectors, scrubber)
                 .forEach(FairPool::shutDown);
         sweeper.shutdownNow();
-        return this;
+        return Behaviors.same();
     }
 }

@@ -1,5 +1,7 @@
 package io.spg99.nodes.safekeeper;
 
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.nodes.safekeeper.log.FileWalDisk;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
@@ -17,6 +19,7 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +49,9 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     public static final String SOCKET = "wal.sock";
 
     static final String TIMELINE_DISPATCHER = "spg99.safekeeper.timeline-dispatcher";
+
+    /** The delay keeps a timeline whose actor always fails from a busy loop. */
+    private static final Duration REOPEN_AFTER = Duration.ofSeconds(1);
 
     private final SafekeeperId id;
     private final Parts parts;
@@ -152,13 +158,15 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         known.forEach(timeline -> closed.put(timeline, SafekeeperTimeline.Memory.NONE));
         StoreSeat.Home home =
                 new StoreSeat.Home(parts.seat(), parts.served(), parts.sleepers(), context.getSelf(), caughtUp);
-        this.seat = context.spawn(StoreSeat.create(home), "seat", dispatcher);
+        this.seat = Supervisor.spawnChild(context, StoreSeat.create(home), "seat", OnFailure.END_NODE, dispatcher);
         context.watch(seat);
-        parts.sleepers()
-                .openWith(timeline -> context.getSelf()
-                        .tell(new SafekeeperCommand.GetPosition(
-                                timeline, context.getSystem().ignoreRef())));
-        context.spawn(StartupScan.create(known, parts.sleepers()::add, context.getSelf(), seat), "opening", dispatcher);
+        parts.sleepers().openWith(timeline -> context.getSelf().tell(opening(timeline)));
+        Supervisor.spawnChild(
+                context,
+                StartupScan.create(known, parts.sleepers()::add, context.getSelf(), seat),
+                "opening",
+                OnFailure.RESTART,
+                dispatcher);
         context.getLog()
                 .info(
                         "safekeeper={} up: timelines={} wal={}:{}",
@@ -243,8 +251,20 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
             getContext().getChildren().forEach(getContext()::stop);
             return this;
         }
-        timelines.onTerminated(ended);
+        timelines.onTerminated(ended).ifPresent(this::reopen);
         return this;
+    }
+
+    /** The timeline's actor has failed. Its files remain, so the timeline is opened as it is after a start. */
+    private void reopen(TimelineId timeline) {
+        closed.put(timeline, SafekeeperTimeline.Memory.NONE);
+        getContext().scheduleOnce(REOPEN_AFTER, getContext().getSelf(), opening(timeline));
+    }
+
+    /** Any command opens a timeline, and this one changes nothing. */
+    private SafekeeperCommand opening(TimelineId timeline) {
+        return new SafekeeperCommand.GetPosition(
+                timeline, getContext().getSystem().ignoreRef());
     }
 
     private Behavior<SafekeeperCommand> onPostStop() throws IOException {

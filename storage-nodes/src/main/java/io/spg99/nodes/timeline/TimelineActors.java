@@ -3,6 +3,7 @@ package io.spg99.nodes.timeline;
 import io.spg99.storage.wal.TimelineId;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -52,8 +53,14 @@ public final class TimelineActors<M> {
         return unused;
     }
 
-    public void onTerminated(Terminated ended) {
-        children.values().removeIf(child -> child.actor().equals(ended.getRef().unsafeUpcast()));
+    /** Forgets an actor that has ended by itself, and returns its timeline. */
+    public Optional<TimelineId> onTerminated(Terminated ended) {
+        Optional<TimelineId> timeline = children.entrySet().stream()
+                .filter(child -> child.getValue().actor().equals(ended.getRef().unsafeUpcast()))
+                .map(Map.Entry::getKey)
+                .findAny();
+        timeline.ifPresent(children::remove);
+        return timeline;
     }
 
     /** The name has a number, because the timeline's previous actor may still be stopping. */

@@ -247,7 +247,9 @@ final class Refill extends AbstractBehavior<Refill.Message> {
     private void onDescribed(Described described) {
         List<StoreMessage.Described> by = Optional.ofNullable(described.by()).orElse(List.of());
         TimelineId timeline = described.timeline();
-        boolean ready = by.size() == SafekeeperId.ALL.size() - 1
+        // A copy can be running already if the question is from before a restart of this actor.
+        boolean ready = filling.isEmpty()
+                && by.size() == SafekeeperId.ALL.size() - 1
                 && by.stream().allMatch(each -> each.quiet() && each.base().isPresent())
                 && !world.votes().test(timeline);
         if (!ready) {

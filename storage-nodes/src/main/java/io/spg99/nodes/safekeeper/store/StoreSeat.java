@@ -30,6 +30,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -168,7 +169,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         receptionist.tell(Receptionist.register(storesKey, context.getSelf()));
         receptionist.tell(Receptionist.subscribe(
                 storesKey, context.messageAdapter(Receptionist.Listing.class, StoresListed::new)));
-        context.spawn(
+        Supervisor.spawnChild(
+                context,
                 Behaviors.<Receptionist.Listing>setup(listener -> {
                     receptionist.tell(Receptionist.subscribe(StoreReport.listeners(claim.group()), listener.getSelf()));
                     return Behaviors.receiveMessage(listing -> {
@@ -176,8 +178,11 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                         return Behaviors.same();
                     });
                 }),
-                "listeners");
-        context.spawn(safekeepers.follow(reachable -> {}), "safekeepers");
+                "listeners",
+                OnFailure.RESTART,
+                Props.empty());
+        Supervisor.spawnChild(
+                context, safekeepers.follow(reachable -> {}), "safekeepers", OnFailure.RESTART, Props.empty());
         look();
         lookLater();
     }
@@ -360,7 +365,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 this::votes,
                 base -> WalQuorum.create(base, safekeepers, settings(), lags -> {}),
                 getContext().getSelf());
-        getContext().spawn(Refill.create(world), "refill");
+        Supervisor.spawnChild(getContext(), Refill.create(world), "refill", OnFailure.RESTART, Props.empty());
     }
 
     private static WalQuorumSettings settings() {

@@ -23,10 +23,9 @@ import io.spg99.lifecycle.follow.FollowWatch;
 import io.spg99.lifecycle.follow.SubscriptionProbe;
 import io.spg99.lifecycle.group.GroupDrainer;
 import io.spg99.lifecycle.http.ApiPort;
-import io.spg99.lifecycle.http.ApiServices;
 import io.spg99.lifecycle.http.ApiSettings;
+import io.spg99.lifecycle.http.ControlApi;
 import io.spg99.lifecycle.http.EarlyApi;
-import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.signin.ProviderSettings;
@@ -149,7 +148,7 @@ public final class ControlRole {
                 list -> node.repeat(REVOCATIONS_INTERVAL, () -> list.copyTo(catalog.platformKeys()::addRevoked)));
         health.watch(catalog, databases);
         watchGrants(catalog);
-        ApiServices services = new ApiServices(
+        ControlApi services = new ControlApi(
                 catalog,
                 databases,
                 new Secrets(new SecureRandom()),
@@ -261,18 +260,16 @@ public final class ControlRole {
                 .isPresent();
     }
 
-    private void startApi(ApiSettings apiSettings, ApiServices services) {
+    private void startApi(ApiSettings apiSettings, ControlApi services) {
         ApiPort early = api;
         if (early == null) {
-            api = HttpApi.start(system, apiSettings, services)
-                    .toCompletableFuture()
-                    .join();
+            api = services.start(system, apiSettings).toCompletableFuture().join();
         } else {
             earlyTokens
                     .moveTo(services.catalog().nodeTokens())
                     .toCompletableFuture()
                     .join();
-            HttpApi.follow(early, system, apiSettings, services);
+            services.follow(early, system, apiSettings);
         }
     }
 

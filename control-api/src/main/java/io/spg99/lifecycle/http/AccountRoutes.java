@@ -1,15 +1,15 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Account;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.AccountRow;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Who pays, and whom to write to. */
-record AccountRoutes(Catalog catalog) {
+/** Shows the account, and changes its contact. */
+record AccountRoutes(AccountRow accountRow) {
 
     List<Route> routes() {
         return List.of(
@@ -21,13 +21,13 @@ record AccountRoutes(Catalog catalog) {
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return catalog.account().read().thenApply(AccountRoutes::answer);
+        return accountRow.read().thenApply(AccountRoutes::answer);
     }
 
     /** What is not sent is forgotten: a contact is one thing. */
     private CompletionStage<HttpResponse> contact(ApiRequest request) {
         JsonBody body = request.body();
-        return catalog.account()
+        return accountRow
                 .contact(body.email("email"), body.label("name"), body.label("company"))
                 .thenApply(AccountRoutes::answer);
     }

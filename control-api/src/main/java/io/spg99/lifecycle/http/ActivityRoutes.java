@@ -22,7 +22,7 @@ record ActivityRoutes(EventRows events) {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         List<String> kinds =
                 request.choice("kind", KINDS, kind -> kind).map(List::of).orElse(KINDS);
-        Optional<List<String>> database = database(request);
+        Optional<List<String>> database = request.databaseFilter();
         int limit = request.limit();
         return events.before(
                         request.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE),
@@ -34,16 +34,6 @@ record ActivityRoutes(EventRows events) {
                         limit)
                 .thenApply(rows ->
                         Responses.items(rows.stream().map(ActivityRoutes::item).toList(), limit));
-    }
-
-    /** Returns the names of the tenant and the database in the query parameter {@code database}. */
-    static Optional<List<String>> database(ApiRequest request) {
-        Optional<List<String>> database = request.query("database").map(text -> List.of(text.split("/", -1)));
-        if (database.filter(parts -> parts.size() != 2 || String.join("", parts).contains("\0"))
-                .isPresent()) {
-            throw ApiError.parameter("database", "must have the form tenant/name");
-        }
-        return database;
     }
 
     private static ObjectNode item(EventRows.Row row) {

@@ -1,8 +1,6 @@
 package io.spg99.lifecycle.http;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.login.AddressRanges;
-import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.ValueType;
 import java.util.List;
@@ -34,11 +32,5 @@ final class AddressesField {
             }
             return ranges;
         });
-    }
-
-    static ObjectNode with(DatabaseView view, List<String> ranges) {
-        ObjectNode json = DatabaseAnswers.json(view);
-        ranges.forEach(json.putArray(NAME)::add);
-        return json;
     }
 }

@@ -1,20 +1,19 @@
 package io.spg99.lifecycle.http;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.DatabaseSearch;
 import io.spg99.lifecycle.catalog.DatabaseSearch.Order;
+import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.database.DatabaseReply.Described;
 import io.spg99.lifecycle.database.Lifecycle;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** The databases of all tenants that a key sees, in one list. */
-record AllDatabasesRoutes(ApiServices services) {
+/** Lists the databases of all tenants that a key sees. */
+record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedDatabases deleted) {
 
     private static final int SEARCH_LENGTH = 200;
     private static final String ORDERS = String.join(
@@ -23,8 +22,6 @@ record AllDatabasesRoutes(ApiServices services) {
                             Arrays.stream(Order.values()).map(Order::word),
                             Arrays.stream(LoadField.values()).map(LoadField::word))
                     .toList());
-
-    record Answer(List<ObjectNode> items, long total, int limit, long offset, Map<String, Long> states) {}
 
     List<Route> routes() {
         return List.of(Route.get("/v2/dbs", this::list)
@@ -38,9 +35,9 @@ record AllDatabasesRoutes(ApiServices services) {
                     "search", "must be a part of a name, with at most " + SEARCH_LENGTH + " characters");
         }
         if (request.flag(DeletedDatabases.DELETED)) {
-            return new DeletedDatabases(services.catalog()).all(request, text);
+            return deleted.all(request, text);
         }
-        Optional<Lifecycle> state = DatabaseRoutes.state(request);
+        Optional<Lifecycle> state = TenantDatabases.state(request);
         String sort = request.query("sort").orElse(Order.NAME.word());
         boolean descending = sort.startsWith("-");
         int limit = request.limit();
@@ -52,24 +49,21 @@ record AllDatabasesRoutes(ApiServices services) {
                         "sort", "must be one of " + ORDERS + ", with a leading minus for descending order"));
         DatabaseSearch.Question question = new DatabaseSearch.Question(
                 request.key().tenantId(), text, state, order, descending && load.isEmpty(), limit, offset);
-        LiveViews live = new LiveViews(services, request.sight());
-        return load.map(field -> byLoad(live, question, field, descending)).orElseGet(() -> byCatalog(live, question));
+        Sight sight = request.sight();
+        return load.map(field -> byLoad(sight, question, field, descending))
+                .orElseGet(() -> byCatalog(sight, question));
     }
 
-    private CompletionStage<HttpResponse> byCatalog(LiveViews live, DatabaseSearch.Question question) {
-        return services.catalog()
-                .search()
-                .find(question)
+    private CompletionStage<HttpResponse> byCatalog(Sight sight, DatabaseSearch.Question question) {
+        return search.find(question)
                 .thenCompose(found -> live.of(found.rows())
-                        .thenCompose(page -> answer(live, question, found, LiveOrder.sort(page, question))));
+                        .thenCompose(page -> answer(sight, question, found, LiveOrder.sort(page, question))));
     }
 
     /** The catalog knows no load, so all awake databases are asked, whichever page is wanted. */
     private CompletionStage<HttpResponse> byLoad(
-            LiveViews live, DatabaseSearch.Question question, LoadField field, boolean descending) {
-        return services.catalog()
-                .search()
-                .findWithAllAwake(question)
+            Sight sight, DatabaseSearch.Question question, LoadField field, boolean descending) {
+        return search.findWithAllAwake(question)
                 .thenCompose(found -> live.of(found.awake())
                         .thenApply(awake -> Stream.concat(
                                         LiveOrder.sort(awake, field, descending).stream()
@@ -77,13 +71,13 @@ record AllDatabasesRoutes(ApiServices services) {
                                                 .limit(question.limit()),
                                         found.others().rows().stream().map(row -> new Described(row.shown())))
                                 .toList())
-                        .thenCompose(page -> answer(live, question, found.others(), page)));
+                        .thenCompose(page -> answer(sight, question, found.others(), page)));
     }
 
     private CompletionStage<HttpResponse> answer(
-            LiveViews live, DatabaseSearch.Question question, DatabaseSearch.Found found, List<Described> page) {
-        return live.items(page)
-                .thenApply(items -> Responses.ok(new Answer(
+            Sight sight, DatabaseSearch.Question question, DatabaseSearch.Found found, List<Described> page) {
+        return live.items(page, sight)
+                .thenApply(items -> Responses.ok(new DatabasePage(
                         items, total(found, question.state()), question.limit(), question.offset(), found.states())));
     }
 

@@ -1,11 +1,14 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.People;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.signin.SignInRefused;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.scaladsl.model.IllegalUriException;
 
 /** An error response of the API. The message goes to the user, and says what to do. */
 final class ApiError extends RuntimeException {
@@ -180,5 +183,29 @@ final class ApiError extends RuntimeException {
 
     Map<String, ?> details() {
         return details;
+    }
+
+    /** Returns the error that a client gets for the failure of any step. */
+    static ApiError from(Throwable failure) {
+        return switch (Refused.cause(failure)) {
+            case ApiError error -> error;
+            case SignInRefused refused -> unauthorized().withMessage(String.valueOf(refused.getMessage()));
+            case People.HasGlobalKey global -> forbidden(String.valueOf(global.getMessage()), Map.of());
+            case KeyRotation.Refused refused -> conflict(String.valueOf(refused.getMessage()));
+            case UnknownTimelines.Refused refused -> of(refused);
+            case IllegalUriException illegal ->
+                badRequest("the path or query is malformed: " + illegal.info().summary());
+            default -> of(Refused.from(failure));
+        };
+    }
+
+    private static ApiError of(UnknownTimelines.Refused refused) {
+        String message = String.valueOf(refused.getMessage());
+        ApiError error = switch (refused.kind()) {
+            case NOT_FOUND -> notFound(message);
+            case CONFLICT -> conflict(message);
+            case UNAVAILABLE -> unavailable(message);
+        };
+        return error.mentioning(UnknownTimelines.LISTING);
     }
 }

@@ -71,8 +71,9 @@ public final class ApiPort {
                 .withTimeouts(http.getTimeouts()
                         .withRequestTimeout(DurationConverters.toScala(
                                 settings.requestTimeout().plusSeconds(5)))
-                        .withIdleTimeout(DurationConverters.toScala(SqlRoutes.longestSilence(system))))
-                .withWebsocketSettings(http.getWebsocketSettings().withPeriodicKeepAliveMaxIdle(SqlRoutes.KEEP_ALIVE));
+                        .withIdleTimeout(DurationConverters.toScala(SqlTimeouts.longestSilence(system))))
+                .withWebsocketSettings(
+                        http.getWebsocketSettings().withPeriodicKeepAliveMaxIdle(SqlTimeouts.KEEP_ALIVE));
     }
 
     private static BindException notBound(ApiSettings settings, Throwable failure) {

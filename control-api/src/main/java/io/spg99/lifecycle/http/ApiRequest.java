@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.operation.Audit;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.storage.time.ClusterClock;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -29,6 +31,9 @@ record ApiRequest(
 
     static final int DEFAULT_LIMIT = 20;
     static final int MAX_LIMIT = 500;
+
+    /** A request that the audit log records has its entry in this attribute. */
+    static final AttributeKey<Audit> AUDIT = AttributeKey.create("audit-entry", Audit.class);
 
     String path(String name) {
         String value = path.get(name);
@@ -47,7 +52,7 @@ record ApiRequest(
         return new ApiRequest(http, caller, path, query, read);
     }
 
-    /** The key that the request was made with. */
+    /** Returns the key that the request was made with. */
     ApiKey key() {
         return caller.orElseThrow(() -> new IllegalStateException("route is open: it has no key"));
     }
@@ -56,8 +61,9 @@ record ApiRequest(
         return Sight.of(key());
     }
 
+    /** A request that is not recorded calls no operation, but may ask for a database as its caller. */
     Caller.Key asCaller() {
-        return new Caller.Key(key(), address(), AuditedRequest.of(http));
+        return new Caller.Key(key(), address(), http.getAttribute(AUDIT).orElse(Audit.NONE));
     }
 
     /** Returns the TCP peer. */
@@ -79,7 +85,7 @@ record ApiRequest(
         return http.getHeader(name).map(HttpHeader::value);
     }
 
-    /** A part of the path that shall become the name of something. */
+    /** Returns a part of the path that shall become the name of something. */
     String name(String part) {
         String name = path(part);
         if (!ObjectName.isValid(name)) {
@@ -92,7 +98,7 @@ record ApiRequest(
         return Optional.ofNullable(query.get(name));
     }
 
-    /** A query parameter that is a point in time, or how long ago. */
+    /** Reads a query parameter that is a point in time, or how long ago. */
     Optional<Instant> time(String name) {
         return query(name)
                 .map(text -> ApiTimes.parsePeriodEnd(text, ClusterClock.now())
@@ -140,5 +146,15 @@ record ApiRequest(
             // answered below
         }
         throw ApiError.parameter(name, "must be a number from " + min + " to " + max);
+    }
+
+    /** Returns the names of the tenant and the database in the query parameter {@code database}. */
+    Optional<List<String>> databaseFilter() {
+        Optional<List<String>> database = query("database").map(text -> List.of(text.split("/", -1)));
+        if (database.filter(parts -> parts.size() != 2 || String.join("", parts).contains("\0"))
+                .isPresent()) {
+            throw ApiError.parameter("database", "must have the form tenant/name");
+        }
+        return database;
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.audit.AuditLog;
 import io.spg99.lifecycle.audit.AuditQueue;
@@ -25,14 +26,14 @@ final class AuditRecorder {
     private static final Duration STORE_WAIT = Duration.ofSeconds(2);
 
     private final AuditRows rows;
-    private final AuditQueue queue;
     private final OperationIds operations;
+    private final AuditQueue queue;
     private final AddressRanges proxies;
 
-    AuditRecorder(ActorSystem<?> system, ApiServices services, OperationIds operations) {
-        this.rows = services.catalog().audit();
-        this.queue = AuditLog.start(system, rows, services.meters());
+    AuditRecorder(ActorSystem<?> system, AuditRows rows, MeterRegistry meters, OperationIds operations) {
+        this.rows = rows;
         this.operations = operations;
+        this.queue = AuditLog.start(system, rows, meters);
         this.proxies = AddressRanges.parse(system.settings().config().getStringList("spg99.gateway.trusted-proxies"));
     }
 
@@ -64,21 +65,21 @@ final class AuditRecorder {
      */
     static boolean isRecorded(Route route) {
         return route.method().equals(HttpMethods.GET)
-                ? route.pattern().endsWith("/credentials") || route.pattern().startsWith(ScheduledJobRoutes.JOBS)
-                : !route.pattern().equals("/sql") && !route.pattern().equals(BrowserSignIn.BEGIN);
+                ? route.pattern().endsWith("/credentials") || route.pattern().startsWith(ApiPaths.JOBS)
+                : !route.pattern().equals("/sql") && !route.pattern().equals(ApiPaths.CONSOLE_SIGN_IN);
     }
 
     private String action(Route route, AuditedRequest request) {
         if (request.hasGotLogin()) {
             return "createLogin";
         }
-        if (route.pattern().equals(BrowserSignIn.LOGIN_CODES)) {
+        if (route.pattern().equals(ApiPaths.LOGIN_CODES)) {
             return "confirmLogin";
         }
-        if (route.pattern().equals(ConsoleRoutes.SESSION) && request.isSignIn()) {
+        if (route.pattern().equals(ApiPaths.CONSOLE_SESSION) && request.isSignIn()) {
             return "signIn";
         }
-        if (route.pattern().equals(ConsoleRoutes.SESSION)) {
+        if (route.pattern().equals(ApiPaths.CONSOLE_SESSION)) {
             return route.method().equals(HttpMethods.POST) ? "logIn" : "logOut";
         }
         return operations.of(route).orElse(route.method().value() + " " + route.pattern());

@@ -79,7 +79,7 @@ final class AuditedRequest implements Audit {
     }
 
     HttpRequest attach() {
-        return http.addAttribute(KEY, this);
+        return http.addAttribute(KEY, this).addAttribute(ApiRequest.AUDIT, this);
     }
 
     /** Notes the caller's key, and looks up the objects in the path before the request can delete them. */
@@ -106,10 +106,10 @@ final class AuditedRequest implements Audit {
 
     /** Returns true if the request to the Console's session is a step of a sign-in. */
     boolean isSignIn() {
-        return BrowserSignIn.isStep(body);
+        return ApiPaths.isSignInStep(body);
     }
 
-    /** Notes that a request for credentials has got a login that ends, and no stored password. */
+    /** Notes that a request for credentials has got a temporary login, and no stored password. */
     static void gotLogin(HttpRequest request, SqlLogins.Login login) {
         request.getAttribute(KEY).ifPresent(audited -> audited.login = Optional.of(login));
     }
@@ -125,11 +125,6 @@ final class AuditedRequest implements Audit {
             audited.body = request.body();
         });
         return request;
-    }
-
-    /** A request that is not recorded calls no operation, but may ask for a database as its caller. */
-    static Audit of(HttpRequest request) {
-        return request.getAttribute(KEY).<Audit>map(audited -> audited).orElse(Audit.NONE);
     }
 
     /** {@link AuditRecorder} writes the entry with the response, also for a request that reaches no operation. */

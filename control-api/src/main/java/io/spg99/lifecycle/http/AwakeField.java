@@ -6,7 +6,7 @@ import io.spg99.gateway.client.AwakeCause;
 import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.client.ClientService.Causes;
 import io.spg99.gateway.client.ClientService.FindCauses;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.SubscriberRows;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The field {@code awake_because} of a database: what keeps it from falling asleep. */
-record AwakeField(Catalog catalog, Gateways gateways) {
+record AwakeField(SubscriberRows subscribers, Gateways gateways) {
 
     private static final String NAME = "awake_because";
 
@@ -42,9 +42,8 @@ record AwakeField(Catalog catalog, Gateways gateways) {
     /** @param jobs a sentence for each scheduled job that keeps the database awake */
     CompletionStage<List<Map<String, Object>>> causes(DatabaseView view, List<String> jobs) {
         Duration timeout = IdleTimeout.parse(view.idleTimeout()).orElseThrow();
-        CompletionStage<Boolean> subscribed = view.readers().subscriptions().isEmpty()
-                ? completedStage(false)
-                : catalog.subscribers().isSubscriber(view.id());
+        CompletionStage<Boolean> subscribed =
+                view.readers().subscriptions().isEmpty() ? completedStage(false) : subscribers.isSubscriber(view.id());
         return gateways.<Causes>ask(
                         replyTo -> new FindCauses(view.id(), timeout, MAX_CLIENT_CAUSES, replyTo), ANSWER_LIMIT)
                 .thenCombine(subscribed, (answers, subscriber) -> entries(timeout, subscriber, jobs, answers));

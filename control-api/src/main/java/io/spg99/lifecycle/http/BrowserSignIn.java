@@ -2,8 +2,9 @@ package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.BrowserLogins;
 import io.spg99.lifecycle.catalog.Grant;
+import io.spg99.lifecycle.catalog.GrantRows;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.SignIns;
@@ -29,9 +30,6 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  */
 final class BrowserSignIn {
 
-    static final String BEGIN = "/console/sign-in";
-    static final String LOGIN_CODES = "/console/login-codes";
-
     /** The time that a person has for the provider's pages. */
     private static final Duration AT_PROVIDER = Duration.ofMinutes(15);
 
@@ -43,21 +41,20 @@ final class BrowserSignIn {
     /** What the cookie holds while the person is at the provider. */
     record Begun(String provider, Provider.Attempt attempt) {}
 
-    private final Catalog catalog;
+    private final BrowserLogins browsers;
+    private final SignIns signIns;
+    private final GrantRows grantRows;
     private final Secrets secrets;
     private final List<Provider> providers;
     private final SignInRate rate;
 
-    BrowserSignIn(ApiServices services, Config config) {
-        this.catalog = services.catalog();
-        this.secrets = services.secrets();
+    BrowserSignIn(BrowserLogins browsers, SignIns signIns, GrantRows grantRows, Secrets secrets, Config config) {
+        this.browsers = browsers;
+        this.signIns = signIns;
+        this.grantRows = grantRows;
+        this.secrets = secrets;
         this.providers = Provider.forPeople(config);
         this.rate = new SignInRate(config);
-    }
-
-    /** Returns true if the body of {@code POST /console/session} is a step of a sign-in. */
-    static boolean isStep(JsonBody body) {
-        return body.has("code") || body.has("state") || body.has("grant");
     }
 
     /** Returns the provider's page. */
@@ -72,7 +69,7 @@ final class BrowserSignIn {
                 secrets.id(),
                 secrets.id(),
                 secrets.id() + secrets.id());
-        String cookie = catalog.browsers().sealSignIn(Json.write(new Begun(provider.name(), attempt)), AT_PROVIDER);
+        String cookie = browsers.sealSignIn(Json.write(new Begun(provider.name(), attempt)), AT_PROVIDER);
         return provider.begin(attempt)
                 .thenApply(url -> Responses.ok(Map.of("url", url))
                         .addHeader(SessionCookie.setSignIn(request.http(), cookie, AT_PROVIDER)));
@@ -86,8 +83,7 @@ final class BrowserSignIn {
         if (grant.isEmpty() || request.body().has("code")) {
             return returned(request, cookie);
         }
-        return catalog.signIns()
-                .choose(cookie, grant.get())
+        return signIns.choose(cookie, grant.get())
                 .thenCompose(key -> session(request, key.orElseThrow(BrowserSignIn::notBegun)));
     }
 
@@ -97,8 +93,7 @@ final class BrowserSignIn {
         if (code.length() > LONGEST_CODE) {
             throw ApiError.field("code", "must have at most " + LONGEST_CODE + " characters");
         }
-        Begun begun = catalog.browsers()
-                .openSignIn(cookie)
+        Begun begun = browsers.openSignIn(cookie)
                 .map(json -> Json.read(json, Begun.class))
                 .filter(found -> MessageDigest.isEqual(
                         found.attempt().state().getBytes(StandardCharsets.UTF_8),
@@ -110,7 +105,7 @@ final class BrowserSignIn {
         return provider.complete(begun.attempt(), code, request.body().secret("iss"))
                 .thenCompose(identity -> {
                     AuditedRequest.signedIn(request.http(), identity.person());
-                    return catalog.grants().of(provider.name()).thenCompose(all -> admit(request, identity, all));
+                    return grantRows.of(provider.name()).thenCompose(all -> admit(request, identity, all));
                 });
     }
 
@@ -126,17 +121,14 @@ final class BrowserSignIn {
                     Map.of("person", person));
         }
         if (grants.size() == 1) {
-            return catalog.signIns()
-                    .forBrowser(identity.person(), grants.getFirst())
-                    .thenCompose(key -> session(request, key));
+            return signIns.forBrowser(identity.person(), grants.getFirst()).thenCompose(key -> session(request, key));
         }
         // The Console selects the first grant, and one for branches works only on the command line.
         List<Map<String, Object>> choice = grants.stream()
                 .sorted(Comparator.comparing(grant -> grant.terms().scope() == Scope.BRANCHES))
                 .map(grant -> GrantRoutes.json(grant, false))
                 .toList();
-        return catalog.signIns()
-                .offer(identity.person(), grants)
+        return signIns.offer(identity.person(), grants)
                 .thenApply(ticket -> Responses.ok(Map.of("choose", choice, "person", person))
                         .addHeader(SessionCookie.setSignIn(request.http(), ticket, SignIns.STEP_LIMIT)));
     }
@@ -155,8 +147,7 @@ final class BrowserSignIn {
         return AuditedRequest.identify(request.http(), made)
                 .thenApply(key -> Responses.ok(KeyRoutes.json(key))
                         .addHeaders(List.of(
-                                SessionCookie.set(
-                                        request.http(), catalog.browsers().session(key)),
+                                SessionCookie.set(request.http(), browsers.session(key)),
                                 SessionCookie.setSignIn(request.http(), "", Duration.ZERO))));
     }
 
@@ -168,7 +159,7 @@ final class BrowserSignIn {
                         text -> Optional.of(text.toLowerCase(Locale.ROOT)).filter(hex -> hex.matches("[0-9a-f]{64}")),
                         "is incomplete: open the whole link that 'spg99 login' has printed")
                 .orElseThrow(() -> JsonBody.missing("challenge"));
-        return catalog.signIns().confirm(request.key(), challenge).thenApply(found -> {
+        return signIns.confirm(request.key(), challenge).thenApply(found -> {
             SignIns.LoginCode code = found.orElseThrow(() -> ApiError.forbidden(
                     "only a session from a sign-in in this browser can confirm a login: log out, and sign in with your"
                             + " provider",

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.operation.Caller;
@@ -21,7 +22,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /** Passes the cancellation of a long operation to whoever runs it. A key needs the rights that would begin it. */
-record CancelRequests(ApiServices services, DrainRecords drains) {
+record CancelRequests(
+        OperationRows operations, GroupRows groups, Histories histories, ClusterNodes nodes, DrainRecords drains) {
 
     private static final Delay LOOK_AGAIN = Delay.growing(Duration.ofMillis(10), Duration.ofMillis(200));
 
@@ -97,9 +99,7 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
             case REPAIR -> endRecord(operation, "the repair was cancelled");
             case NODE_DRAIN -> undrainNode(target).thenCompose(done -> drains.afterChange(target, Optional.empty()));
             case GROUP_DRAIN ->
-                services.catalog()
-                        .groups()
-                        .set(SafekeeperGroup.parse(target).orElseThrow(), GroupRows.State.ACTIVE)
+                groups.set(SafekeeperGroup.parse(target).orElseThrow(), GroupRows.State.ACTIVE)
                         .thenCompose(done -> drains.afterChange(target, Optional.empty()));
             case GROUP_RECOVERY ->
                 throw ApiError.conflict("the databases of a lost group cannot start without its recovery: if the group"
@@ -114,7 +114,7 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
     }
 
     private CompletionStage<Void> askActor(LongOperation operation) {
-        return services.histories()
+        return histories
                 .cancel(operation.databaseId().orElseThrow(), operation.id())
                 .thenAccept(reply -> {
                     if (reply instanceof DatabaseReply.Conflict conflict) {
@@ -127,8 +127,7 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
     }
 
     private CompletionStage<Void> endRecord(LongOperation operation, String reason) {
-        return services.catalog()
-                .operations()
+        return operations
                 .cancel(operation.id(), reason)
                 .thenCompose(cancelled -> read(operation))
                 .thenAccept(now -> {
@@ -139,7 +138,7 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
     }
 
     private CompletionStage<Void> undrainNode(String name) {
-        return services.nodes().change(name, ClusterNodes.Change.UNDRAIN).thenAccept(outcome -> {
+        return nodes.change(name, ClusterNodes.Change.UNDRAIN).thenAccept(outcome -> {
             if (outcome instanceof ClusterNodes.Refused refused) {
                 throw ApiError.conflict(refused.reason());
             }
@@ -150,8 +149,7 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
     }
 
     private CompletionStage<LongOperation> read(LongOperation operation) {
-        return services.catalog()
-                .operations()
+        return operations
                 .find(operation.id())
                 .thenApply(row -> row.map(OperationRows.Row::operation).orElse(operation));
     }

@@ -7,7 +7,7 @@ import io.spg99.gateway.client.ClientService.Listed;
 import io.spg99.gateway.client.ClientService.Recent;
 import io.spg99.gateway.client.ConnectedClient;
 import io.spg99.gateway.client.RecentLogin;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.SqlLogins;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Use;
@@ -25,7 +25,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists and ends the clients of a tenant's databases, on all Gateways. No database is asked, so none wakes. */
-record ClientRoutes(Catalog catalog, Gateways gateways) {
+record ClientRoutes(PathTargets targets, SqlLogins logins, Gateways gateways) {
 
     private static final int DEFAULT_LIMIT = 100;
 
@@ -42,12 +42,11 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
     }
 
     private CompletionStage<HttpResponse> ofTenant(ApiRequest request) {
-        return TenantRoutes.find(catalog, request).thenCompose(tenant -> list(request, tenant, Optional.empty()));
+        return targets.tenant(request).thenCompose(tenant -> list(request, tenant, Optional.empty()));
     }
 
     private CompletionStage<HttpResponse> ofDatabase(ApiRequest request) {
-        return DatabaseRoutes.find(catalog, request)
-                .thenCompose(found -> list(request, found.tenant(), Optional.of(found.id())));
+        return targets.database(request).thenCompose(found -> list(request, found.tenant(), Optional.of(found.id())));
     }
 
     /** Pages begin after an ID, because for an offset each Gateway would have to send all earlier clients too. */
@@ -59,8 +58,7 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
         }
         return gateways.<Listed>ask(
                         replyTo -> new ListClients(tenant.pgUser(), databaseId, after, limit, replyTo), ANSWER_LIMIT)
-                .thenCompose(answers -> catalog.sqlLogins()
-                        .persons(tenant.id(), loginIds(answers))
+                .thenCompose(answers -> logins.persons(tenant.id(), loginIds(answers))
                         .thenApply(persons -> page(answers, persons, limit)));
     }
 
@@ -145,7 +143,7 @@ record ClientRoutes(Catalog catalog, Gateways gateways) {
 
     private CompletionStage<HttpResponse> end(ApiRequest request) {
         String id = request.path("client");
-        return DatabaseRoutes.find(catalog, request)
+        return targets.database(request)
                 .thenCompose(
                         found -> gateways.<Ended>ask(replyTo -> new EndClient(found.id(), id, replyTo), ANSWER_LIMIT))
                 .thenApply(answers -> {

@@ -2,10 +2,11 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.ApiKeys;
+import io.spg99.lifecycle.catalog.BrowserLogins;
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.SignIns;
 import io.spg99.lifecycle.operation.BranchKeyRules;
 import java.util.List;
 import java.util.Optional;
@@ -21,15 +22,17 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 /** Serves the Console's files and manages its browser sessions. For everything else the Console uses the public API. */
 final class ConsoleRoutes {
 
-    static final String SESSION = "/console/session";
-
-    private final Catalog catalog;
-    private final ConsoleFiles files = new ConsoleFiles();
+    private final ApiKeys keys;
+    private final BrowserLogins browsers;
+    private final SignIns signIns;
     private final BrowserSignIn signIn;
+    private final ConsoleFiles files = new ConsoleFiles();
 
-    ConsoleRoutes(ApiServices services, Config config) {
-        this.catalog = services.catalog();
-        this.signIn = new BrowserSignIn(services, config);
+    ConsoleRoutes(ApiKeys keys, BrowserLogins browsers, SignIns signIns, BrowserSignIn signIn) {
+        this.keys = keys;
+        this.browsers = browsers;
+        this.signIns = signIns;
+        this.signIn = signIn;
     }
 
     List<Route> routes() {
@@ -39,12 +42,14 @@ final class ConsoleRoutes {
                 Route.get("/", request -> file(request, files.own("index.html")))
                         .open()
                         .ignoringQuery(),
-                Route.post(SESSION, this::login).open().body(List.of("key", "link", "code", "state", "iss", "grant")),
-                Route.post(BrowserSignIn.BEGIN, this::beginSignIn).open().body(List.of("provider")),
-                Route.post(BrowserSignIn.LOGIN_CODES, signIn::confirm)
+                Route.post(ApiPaths.CONSOLE_SESSION, this::login)
+                        .open()
+                        .body(List.of("key", "link", "code", "state", "iss", "grant")),
+                Route.post(ApiPaths.CONSOLE_SIGN_IN, this::beginSignIn).open().body(List.of("provider")),
+                Route.post(ApiPaths.LOGIN_CODES, signIn::confirm)
                         .forBranchKeys()
                         .body(List.of("challenge")),
-                Route.delete(SESSION, this::logout).open(),
+                Route.delete(ApiPaths.CONSOLE_SESSION, this::logout).open(),
                 Route.get("/console/{file}", request -> file(request, files.own(request.path("file"))))
                         .open(),
                 library("{file}"),
@@ -96,17 +101,15 @@ final class ConsoleRoutes {
     /** Logs in with an API key, with the token of a login link, or as the last step of a sign-in. */
     private CompletionStage<HttpResponse> login(ApiRequest request) {
         requireOwnPage(request);
-        if (BrowserSignIn.isStep(request.body())) {
+        if (ApiPaths.isSignInStep(request.body())) {
             return signIn.step(request);
         }
         Optional<String> link = request.body().secret("link");
         CompletionStage<Optional<ApiKey>> found = link.isPresent()
-                ? catalog.browsers()
-                        .use(link.get())
-                        .thenCompose(id -> id.isPresent()
-                                ? catalog.apiKeys().findValid(id.get())
-                                : completedStage(Optional.<ApiKey>empty()))
-                : catalog.apiKeys().find(request.body().secret("key").orElseThrow(() -> JsonBody.missing("key")));
+                ? browsers.use(link.get())
+                        .thenCompose(id ->
+                                id.isPresent() ? keys.findValid(id.get()) : completedStage(Optional.<ApiKey>empty()))
+                : keys.find(request.body().secret("key").orElseThrow(() -> JsonBody.missing("key")));
         return found.thenCompose(
                         valid -> AuditedRequest.identify(request.http(), valid.orElseThrow(ApiError::unauthorized)))
                 .thenApply(key -> {
@@ -114,15 +117,14 @@ final class ConsoleRoutes {
                         throw BranchKeyRules.refusal(key, "log in to the Console");
                     }
                     return Responses.ok(KeyRoutes.json(key))
-                            .addHeader(SessionCookie.set(
-                                    request.http(), catalog.browsers().session(key)));
+                            .addHeader(SessionCookie.set(request.http(), browsers.session(key)));
                 });
     }
 
     private CompletionStage<HttpResponse> logout(ApiRequest request) {
         requireOwnPage(request);
         return SessionCookie.read(request.http())
-                .flatMap(catalog.browsers()::read)
+                .flatMap(browsers::read)
                 .map(session -> end(request, session))
                 .orElseGet(() -> completedStage(Done.getInstance()))
                 .thenApply(done -> HttpResponse.create()
@@ -132,12 +134,13 @@ final class ConsoleRoutes {
 
     /** The key is looked up only for the audit log, which treats the logout of an ended session as anonymous. */
     private CompletionStage<Done> end(ApiRequest request, Session session) {
-        return CatalogRequestServices.keyOf(catalog, session)
+        return new SessionKeys(browsers, keys)
+                .of(session)
                 .thenCompose(key -> key.isPresent()
                         ? AuditedRequest.identify(request.http(), key.get()).thenApply(Optional::of)
                         : completedStage(key))
-                .thenCompose(key -> catalog.signIns().logOut(session.keyId()))
-                .thenCompose(done -> catalog.browsers().end(session));
+                .thenCompose(key -> signIns.logOut(session.keyId()))
+                .thenCompose(done -> browsers.end(session));
     }
 
     private static void requireOwnPage(ApiRequest request) {

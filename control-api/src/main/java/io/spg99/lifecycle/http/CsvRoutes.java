@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.KeptAnswers;
 import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.sql.CsvExport;
 import io.spg99.lifecycle.sql.CsvImport;
@@ -24,6 +25,7 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.stream.Materializer;
+import org.apache.pekko.stream.SystemMaterializer;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
@@ -39,16 +41,18 @@ final class CsvRoutes {
 
     private static final String LABEL = "Spg99-Label";
 
-    private final ApiServices services;
+    private final SqlRunner runner;
     private final SqlRoutes sql;
+    private final KeptAnswers answers;
     private final SqlSettings settings;
     private final Materializer materializer;
 
-    CsvRoutes(ApiServices services, SqlRoutes sql, Materializer materializer) {
-        this.services = services;
+    CsvRoutes(SqlRunner runner, SqlRoutes sql, KeptAnswers answers) {
+        this.runner = runner;
         this.sql = sql;
-        this.settings = sql.runner().settings();
-        this.materializer = materializer;
+        this.answers = answers;
+        this.settings = runner.settings();
+        this.materializer = SystemMaterializer.get(runner.system()).materializer();
     }
 
     List<Route> routes() {
@@ -76,21 +80,19 @@ final class CsvRoutes {
             return sql.refuse(request, ApiError.tooLarge(settings.maxRequestBytes()));
         }
         boolean isExact = request.query("exact").isEmpty() || request.flag("exact");
-        sql.extendTimeout(http);
-        SqlEgress egress = new SqlEgress(services.apiMark(), services.meter());
+        new SqlTimeouts(settings).extend(http);
+        SqlEgress egress = sql.egress();
         AtomicBoolean admitted = new AtomicBoolean();
         Supplier<CompletionStage<SqlRequest>> read = () -> {
             admitted.set(true);
-            return HttpApi.read(http, settings.maxRequestBytes(), materializer)
+            return RequestBodies.read(http, settings.maxRequestBytes(), materializer)
                     .thenApply(json -> new SqlBody(request, json.toArray()).statement())
                     .thenApply(query -> new SqlRequest(login, CsvExport.work(query), egress));
         };
-        return sql.runner()
-                .export(login, bytes, read, ClientGone.of(http), isExact)
-                .thenCompose(answer -> switch (answer) {
-                    case CsvExport.Begun begun -> CompletableFuture.completedStage(file(begun.csv(), egress));
-                    case CsvExport.NotBegun refused -> respond(http, admitted.get(), refused.why(), egress);
-                });
+        return runner.export(login, bytes, read, ClientGone.of(http), isExact).thenCompose(answer -> switch (answer) {
+            case CsvExport.Begun begun -> CompletableFuture.completedStage(file(begun.csv(), egress));
+            case CsvExport.NotBegun refused -> respond(http, admitted.get(), refused.why(), egress);
+        });
     }
 
     private static HttpResponse file(Source<ByteString, ?> csv, SqlEgress egress) {
@@ -126,9 +128,9 @@ final class CsvRoutes {
                             LABEL,
                             "header \"" + LABEL + "\" must have 1 to 64 letters, digits, hyphens or underscores"));
         }
-        Duration longest = sql.extendTimeout(http);
-        SqlIdempotency kept = new SqlIdempotency(services.catalog().answers(), request);
-        SqlEgress egress = new SqlEgress(services.apiMark(), services.meter());
+        Duration longest = new SqlTimeouts(settings).extend(http);
+        SqlIdempotency kept = new SqlIdempotency(answers, request);
+        SqlEgress egress = sql.egress();
         AtomicBoolean admitted = new AtomicBoolean();
         Supplier<CompletionStage<SqlRunner.Upload>> read = () -> {
             admitted.set(true);
@@ -138,8 +140,7 @@ final class CsvRoutes {
                                     .exceptionallyCompose(failure -> refuse(upload.file(), failure)))
                             .orElseGet(() -> CompletableFuture.completedStage(upload)));
         };
-        return sql.runner()
-                .load(login, read, ClientGone.of(http))
+        return runner.load(login, read, ClientGone.of(http))
                 .thenCompose(outcome -> kept.settle(outcome, SqlResponses.of(outcome, settings))
                         .thenCompose(settled -> respond(http, admitted.get(), outcome, egress)));
     }
@@ -213,6 +214,6 @@ final class CsvRoutes {
         HttpResponse response = SqlResponses.counted(SqlResponses.of(outcome, settings), egress);
         return wasRead
                 ? CompletableFuture.completedStage(response)
-                : HttpApi.discard(http, materializer).thenApply(done -> response);
+                : RequestBodies.discard(http, materializer).thenApply(done -> response);
     }
 }

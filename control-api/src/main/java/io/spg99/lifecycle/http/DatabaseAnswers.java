@@ -1,6 +1,9 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -8,6 +11,7 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.operation.Applied;
+import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.lifecycle.operation.SettingsTag;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.time.ClusterClock;
@@ -18,10 +22,12 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /** Prints a database as the response to a request. */
-record DatabaseAnswers(ApiServices services) {
+record DatabaseAnswers(
+        DatabaseRows rows, AllowedAddressRows addresses, CatalogFields catalogFields, DatabaseCredentials credentials) {
 
     /** Returns a database as the API shows it, without the fields that only the catalog has. */
     static ObjectNode json(DatabaseView view) {
@@ -37,8 +43,28 @@ record DatabaseAnswers(ApiServices services) {
         return json;
     }
 
+    static ObjectNode json(DatabaseView view, List<String> ranges) {
+        ObjectNode json = json(view);
+        ranges.forEach(json.putArray(AddressesField.NAME)::add);
+        return json;
+    }
+
+    CompletionStage<Applied> applied(DatabaseReply reply) {
+        return Applied.of(rows, reply);
+    }
+
+    /** The answer about a branch has its DSN, also if it existed already, because the first answer may have been lost. */
+    CompletionStage<HttpResponse> created(ApiKey key, NewDatabase wanted, NewDatabase.Created created) {
+        StatusCode status = created.isNew() ? StatusCodes.CREATED : StatusCodes.OK;
+        return wanted.contents() instanceof NewDatabase.Empty
+                ? of(Sight.of(key), status, created.applied(), Map.of())
+                : credentials
+                        .fields(key, created.spec())
+                        .thenCompose(login -> of(Sight.of(key), status, created.applied(), login));
+    }
+
     CompletionStage<HttpResponse> of(Sight sight, StatusCode status, DatabaseReply reply) {
-        return Applied.of(services.catalog(), reply).thenCompose(applied -> of(sight, status, applied, Map.of()));
+        return applied(reply).thenCompose(applied -> of(sight, status, applied, Map.of()));
     }
 
     /** @param more fields to add to those of the database */
@@ -46,7 +72,7 @@ record DatabaseAnswers(ApiServices services) {
         Map<String, Object> fields = new LinkedHashMap<>(more);
         List<Loss> losses = new ArrayList<>(applied.losses());
         applied.begun().ifPresent(operation -> {
-            fields.put(OperationRoutes.FIELD, operation.id());
+            fields.put(OperationLog.ID_FIELD, operation.id());
             losses.addAll(operation.losses());
         });
         if (applied.begun().isPresent() || !losses.isEmpty()) {
@@ -63,13 +89,11 @@ record DatabaseAnswers(ApiServices services) {
 
     private CompletionStage<HttpResponse> described(
             Sight sight, StatusCode status, DatabaseView view, Map<String, ?> more) {
-        return services.catalog().allowedAddresses().of(view.id()).thenCompose(allowed -> {
-            ObjectNode json = AddressesField.with(view, allowed);
+        return addresses.of(view.id()).thenCompose(allowed -> {
+            ObjectNode json = json(view, allowed);
             more.forEach(json::putPOJO);
-            return ImportField.addTo(List.of(json), services.catalog(), sight)
-                    .thenCompose(one -> NextJobField.addTo(one, services.catalog()))
-                    .thenCompose(one -> ParentField.update(one, services.catalog()))
-                    .thenCompose(one -> ReadersFields.addDsn(one, services))
+            return catalogFields
+                    .addTo(List.of(json), sight)
                     .thenApply(done -> Responses.json(status, json)
                             .addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed))));
         });

@@ -3,14 +3,9 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.compute.log.SlowedWrites;
-import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Page;
-import io.spg99.lifecycle.catalog.Sight;
-import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.LogRows;
 import io.spg99.lifecycle.database.DatabaseReply;
-import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.operation.Applied;
@@ -21,7 +16,6 @@ import io.spg99.lifecycle.operation.From;
 import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.lifecycle.operation.Target;
-import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.operation.Use;
 import io.spg99.settings.DatabaseSetting;
 import java.util.Arrays;
@@ -36,8 +30,17 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** Databases: create, branch, list, describe, change, delete, start, stop, restart, scale. */
-final class DatabaseRoutes {
+/** Creates, branches, lists, describes, changes, deletes, starts, stops, restarts and scales databases. */
+record DatabaseRoutes(
+        ApiSettings settings,
+        PathTargets targets,
+        Databases databases,
+        DatabaseOperations operations,
+        DatabaseAnswers answers,
+        TenantDatabases lists,
+        AwakeField awake,
+        FailedBranches failedBranches,
+        LogRows logs) {
 
     private static final List<String> CHANGE = DatabaseSetting.fieldsAnd(
             From.NAME, Change.BUILD, Change.MAX_PAUSE, Change.DROP_SLOTS, PostgresChoice.VERSION);
@@ -47,40 +50,19 @@ final class DatabaseRoutes {
             "initial_scale",
             From.NAME,
             ImportField.NAME,
-            GroupRoutes.FIELD,
+            GroupField.NAME,
             Change.BUILD,
             PostgresChoice.VERSION);
 
-    /** The states by which the list can be filtered. */
-    private static final List<Lifecycle> STATES = Arrays.stream(Lifecycle.values())
-            .filter(state -> state != Lifecycle.ABSENT && state != Lifecycle.DELETED)
-            .toList();
-
-    private final Catalog catalog;
-    private final ApiServices services;
-    private final ApiSettings settings;
-    private final DatabaseOperations operations;
-    private final DatabaseAnswers answers;
-    private final CredentialRoutes credentials;
-
-    DatabaseRoutes(ApiServices services, ApiSettings settings, DatabaseOperations operations) {
-        this.services = services;
-        this.catalog = services.catalog();
-        this.settings = settings;
-        this.operations = operations;
-        this.answers = new DatabaseAnswers(services);
-        this.credentials = new CredentialRoutes(services, settings);
-    }
-
-    List<Route> routes(AwakeField awake) {
+    List<Route> routes() {
         String list = "/v2/tenants/{tenant}/dbs";
         String one = list + "/{database}";
         return List.of(
                 Route.post(list, this::create).rightsOf(Use.CREATE).body(CREATE),
-                Route.get(list, this::list)
+                Route.get(list, lists::list)
                         .forBranchKeys()
                         .query("state", "parent", DeletedDatabases.DELETED, "limit", "offset"),
-                Route.get(one, request -> FailedBranches.explain(catalog, request, get(request, awake)))
+                Route.get(one, request -> failedBranches.explain(request, get(request)))
                         .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .rightsOf(Use.CHANGE)
@@ -113,7 +95,7 @@ final class DatabaseRoutes {
         NewDatabase wanted = newDatabase(request, body.name("name"), start);
         return operations
                 .create(request.asCaller(), wanted)
-                .thenCompose(created -> answer(request.key(), wanted, created));
+                .thenCompose(created -> answers.created(request.key(), wanted, created));
     }
 
     private NewDatabase newDatabase(ApiRequest request, String name, boolean start) {
@@ -122,7 +104,7 @@ final class DatabaseRoutes {
         return new NewDatabase(
                 new Target(request.path("tenant"), name),
                 SettingFields.read(body, settings::initialValue),
-                GroupRoutes.named(request),
+                GroupField.read(body),
                 FromField.read(body)
                         .<NewDatabase.Contents>map(NewDatabase.Branch::new)
                         .orElse(new NewDatabase.Empty(importSource)),
@@ -130,63 +112,18 @@ final class DatabaseRoutes {
                 body.postgres());
     }
 
-    /** The answer about a branch has its DSN, also if it existed already, because the first answer may have been lost. */
-    CompletionStage<HttpResponse> answer(ApiKey key, NewDatabase wanted, NewDatabase.Created created) {
-        StatusCode status = created.isNew() ? StatusCodes.CREATED : StatusCodes.OK;
-        return wanted.contents() instanceof NewDatabase.Empty
-                ? answers.of(Sight.of(key), status, created.applied(), Map.of())
-                : credentials
-                        .fields(key, created.spec())
-                        .thenCompose(login -> answers.of(Sight.of(key), status, created.applied(), login));
-    }
-
-    private CompletionStage<HttpResponse> list(ApiRequest request) {
-        if (request.flag(DeletedDatabases.DELETED)) {
-            return new DeletedDatabases(catalog).ofTenant(request, operations);
-        }
-        Optional<Lifecycle> state = state(request);
-        int limit = request.limit();
-        long offset = request.offset();
-        LiveViews live = new LiveViews(services, request.sight());
-        Optional<ApiKey> branchKey = request.caller().filter(ApiKey::isBranchKey);
-        return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> parentFilter(request, tenant)
-                        .thenCompose(parent ->
-                                catalog.databases().list(tenant.id(), state, parent, branchKey, limit, offset)))
-                .thenCompose(page -> live.of(page.items())
-                        .thenCompose(live::items)
-                        .thenApply(items -> Responses.page(new Page<>(items, page.total()), limit, offset)));
-    }
-
-    /** A name means the database that has it now. If none has, it means the deleted ones that had it. */
-    private CompletionStage<Optional<String>> parentFilter(ApiRequest request, Tenant tenant) {
-        Optional<String> text = request.query("parent");
-        if (text.isEmpty()) {
-            return completedStage(text);
-        }
-        String reference = text.flatMap(FromField::reference)
-                .orElseThrow(() -> ApiError.parameter("parent", FromField.REFERENCE_RULE));
-        return services.sources()
-                .idOrName(tenant, From.within(tenant, reference, "parent"))
-                .thenApply(Optional::of);
-    }
-
-    static Optional<Lifecycle> state(ApiRequest request) {
-        return request.choice("state", STATES, Lifecycle::word);
-    }
-
-    private CompletionStage<HttpResponse> get(ApiRequest request, AwakeField awake) {
-        return findEvenIfOutdated(catalog, request)
+    private CompletionStage<HttpResponse> get(ApiRequest request) {
+        return targets.evenIfOutdated(request)
                 .thenCompose(this::describe)
-                .thenCompose(reply -> Applied.of(catalog, reply)
-                        .thenCompose(applied -> liveFields(reply, applied.view(), awake)
+                .thenCompose(reply -> answers.applied(reply)
+                        .thenCompose(applied -> liveFields(reply, applied.view())
                                 .thenCompose(fields -> answers.of(request.sight(), StatusCodes.OK, applied, fields))));
     }
 
-    private CompletionStage<Map<String, Object>> liveFields(DatabaseReply reply, DatabaseView view, AwakeField awake) {
+    private CompletionStage<Map<String, Object>> liveFields(DatabaseReply reply, DatabaseView view) {
         List<String> jobs = reply instanceof DatabaseReply.Described shown ? shown.jobs() : List.of();
         return awake.of(view, jobs)
-                .thenCombine(catalog.logs().newestOfPlatform(view.id(), SlowedWrites.CODE), (causes, slowed) -> {
+                .thenCombine(logs.newestOfPlatform(view.id(), SlowedWrites.CODE), (causes, slowed) -> {
                     Map<String, Object> fields = new LinkedHashMap<>(causes);
                     slowed.ifPresent(text -> fields.put("writes_slowed", text));
                     if (reply instanceof DatabaseReply.Described described) {
@@ -202,7 +139,7 @@ final class DatabaseRoutes {
 
     /** The catalog lists a new database before its actor knows it. */
     private CompletionStage<DatabaseReply> describe(Found found) {
-        return services.databases()
+        return databases
                 .describe(found.id())
                 .thenApply(reply -> reply instanceof DatabaseReply.NotFound
                                 && !found.row().deleting()
@@ -244,7 +181,7 @@ final class DatabaseRoutes {
         NewDatabase wanted = newDatabase(request, request.name("database"), false);
         return operations
                 .ensure(request.asCaller(), wanted, settingsIn(request))
-                .thenCompose(ensured -> answer(request.key(), wanted, ensured));
+                .thenCompose(ensured -> answers.created(request.key(), wanted, ensured));
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
@@ -306,19 +243,5 @@ final class DatabaseRoutes {
     private CompletionStage<HttpResponse> answer(
             ApiRequest request, StatusCode status, CompletionStage<Applied> operation) {
         return operation.thenCompose(applied -> answers.of(request.sight(), status, applied, Map.of()));
-    }
-
-    /** Returns the database that the path names. Fails unless the request's key may get at its contents. */
-    static CompletionStage<Found> find(Catalog catalog, ApiRequest request) {
-        return new Targets(catalog).contents(request.asCaller(), request.target());
-    }
-
-    static CompletionStage<DatabaseRow> findRow(Catalog catalog, ApiRequest request) {
-        return find(catalog, request).thenApply(Found::row);
-    }
-
-    /** For requests that reveal no contents: a branch key also finds a branch that lacks the required script. */
-    static CompletionStage<Found> findEvenIfOutdated(Catalog catalog, ApiRequest request) {
-        return new Targets(catalog).find(request.asCaller(), request.target(), Use.READ);
     }
 }

@@ -4,11 +4,13 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DeletedRows;
 import io.spg99.lifecycle.catalog.Page;
+import io.spg99.lifecycle.catalog.RepeatedDeletions;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.operation.BranchKeyRules;
 import io.spg99.lifecycle.operation.DatabaseOperations;
@@ -20,7 +22,12 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Lists the deleted databases whose data is kept. */
-record DeletedDatabases(Catalog catalog) {
+record DeletedDatabases(
+        DeletedRows deleted,
+        Tenants tenants,
+        AllowedAddressRows addresses,
+        RepeatedDeletions repeatedDeletions,
+        DatabaseOperations operations) {
 
     static final String DELETED = "deleted";
     static final String PURGE = "purge";
@@ -29,7 +36,7 @@ record DeletedDatabases(Catalog catalog) {
     private static final String TENANT = "tenant";
 
     /** Answers a tenant's list with {@code deleted=true}. The tenant itself may be deleted. */
-    CompletionStage<HttpResponse> ofTenant(ApiRequest request, DatabaseOperations operations) {
+    CompletionStage<HttpResponse> ofTenant(ApiRequest request) {
         record Answer(
                 List<ObjectNode> items,
                 long total,
@@ -37,25 +44,22 @@ record DeletedDatabases(Catalog catalog) {
                 long offset,
                 @JsonProperty("creation_refused") Optional<String> refusal) {}
         return page(request, Optional.empty())
-                .thenCompose(page -> catalog.tenants()
-                        .find(request.path(TENANT))
-                        .thenCompose(any -> {
-                            Optional<Tenant> tenant =
-                                    any.filter(found -> request.key().sees(found.id()));
-                            if (tenant.isEmpty() && page.total() == 0) {
-                                throw Refused.noTenant();
-                            }
-                            return tenant.map(operations::whyNoRoom)
-                                    .orElseGet(() -> completedStage(Optional.empty()))
-                                    .thenApply(refusal -> Responses.ok(new Answer(
-                                            page.items(), page.total(), request.limit(), request.offset(), refusal)));
-                        }));
+                .thenCompose(page -> tenants.find(request.path(TENANT)).thenCompose(any -> {
+                    Optional<Tenant> tenant = any.filter(found -> request.key().sees(found.id()));
+                    if (tenant.isEmpty() && page.total() == 0) {
+                        throw Refused.noTenant();
+                    }
+                    return tenant.map(operations::whyNoRoom)
+                            .orElseGet(() -> completedStage(Optional.empty()))
+                            .thenApply(refusal -> Responses.ok(new Answer(
+                                    page.items(), page.total(), request.limit(), request.offset(), refusal)));
+                }));
     }
 
     /** Answers the list of all databases with {@code deleted=true}. */
     CompletionStage<HttpResponse> all(ApiRequest request, String search) {
         return page(request, Optional.of(search))
-                .thenApply(page -> Responses.ok(new AllDatabasesRoutes.Answer(
+                .thenApply(page -> Responses.ok(new DatabasePage(
                         page.items(),
                         page.total(),
                         request.limit(),
@@ -75,17 +79,19 @@ record DeletedDatabases(Catalog catalog) {
         Optional<String> tenant = Optional.ofNullable(request.path().get(TENANT));
         int limit = request.limit();
         long offset = request.offset();
-        return catalog.deleted()
-                .list(new DeletedRows.Filter(request.key().tenantId(), tenant, Optional.empty(), search), limit, offset)
+        return deleted.list(
+                        new DeletedRows.Filter(request.key().tenantId(), tenant, Optional.empty(), search),
+                        limit,
+                        offset)
                 .thenCompose(page -> json(page.items()).thenApply(items -> new Page<>(items, page.total())));
     }
 
     private CompletionStage<List<ObjectNode>> json(List<DatabaseRow> rows) {
         List<String> ids = rows.stream().map(row -> row.id()).toList();
-        return catalog.allowedAddresses()
+        return addresses
                 .of(ids)
                 .thenCombine(
-                        catalog.repeatedDeletions().purgeNeedsId(ids),
+                        repeatedDeletions.purgeNeedsId(ids),
                         (allowed, needId) -> rows.stream()
                                 .map(row -> json(row, allowed, needId))
                                 .toList());
@@ -94,7 +100,7 @@ record DeletedDatabases(Catalog catalog) {
     /** The names are the catalog's, because the actor learns of a tenant's new name only when it is undeleted. */
     private static ObjectNode json(DatabaseRow row, Map<String, List<String>> allowed, List<String> needId) {
         String id = row.id();
-        return AddressesField.with(row.shown(), allowed.getOrDefault(id, List.of()))
+        return DatabaseAnswers.json(row.shown(), allowed.getOrDefault(id, List.of()))
                 .put(NAME, row.spec().name())
                 .put(TENANT, row.spec().tenant())
                 .put("state", Lifecycle.DELETED.word())

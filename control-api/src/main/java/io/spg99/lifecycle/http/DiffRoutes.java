@@ -1,9 +1,8 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.typesafe.config.Config;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.diff.PgDump;
 import io.spg99.lifecycle.diff.SchemaDiff;
@@ -15,13 +14,13 @@ import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.job.TemporaryBranches;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Source;
-import io.spg99.lifecycle.operation.BranchKeyRules;
 import io.spg99.lifecycle.operation.Checks;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -77,18 +76,28 @@ final class DiffRoutes {
             String diff,
             boolean truncated) {}
 
-    private final Catalog catalog;
+    private final PathTargets targets;
+    private final DatabaseRows databases;
     private final Sources sources;
-    private final SqlRoutes sql;
+    private final SqlRunner runner;
     private final JobServices jobs;
+    private final TemporaryBranches branches;
     private final String postgresHome;
 
-    DiffRoutes(ApiServices services, SqlRoutes sql, Config config) {
-        this.catalog = services.catalog();
-        this.sources = services.sources();
-        this.sql = sql;
-        this.jobs = new JobServices(services, sql, "schema diff");
-        this.postgresHome = config.getString("spg99.compute.postgres.home");
+    DiffRoutes(
+            PathTargets targets,
+            DatabaseRows databases,
+            Sources sources,
+            SqlRunner runner,
+            JobServices jobs,
+            TemporaryBranches branches) {
+        this.targets = targets;
+        this.databases = databases;
+        this.sources = sources;
+        this.runner = runner;
+        this.jobs = jobs;
+        this.branches = branches;
+        this.postgresHome = runner.system().settings().config().getString("spg99.compute.postgres.home");
     }
 
     List<Route> routes() {
@@ -100,8 +109,8 @@ final class DiffRoutes {
     }
 
     private CompletionStage<HttpResponse> diff(ApiRequest request) {
-        request.http().discardEntityBytes(sql.runner().system());
-        sql.extendTimeout(request.http());
+        request.http().discardEntityBytes(runner.system());
+        new SqlTimeouts(runner.settings()).extend(request.http());
         Moment at = moment(request, AT);
         Moment againstAt = moment(request, AGAINST_AT);
         List<Fact> facts = new ArrayList<>(Checks.ofKey(request.key()));
@@ -109,7 +118,7 @@ final class DiffRoutes {
             facts.add(Fact.Plain.EARLIER_MOMENT);
         }
         Checks.require(Action.DIFF, facts);
-        return DatabaseRoutes.find(catalog, request)
+        return targets.database(request)
                 .thenCompose(found -> against(request, found).thenCompose(other -> {
                     Side own = new Side(found.row(), at, AT);
                     Side against = new Side(other, againstAt, AGAINST_AT);
@@ -129,17 +138,17 @@ final class DiffRoutes {
         Optional<String> named = request.query(AGAINST);
         if (named.isPresent()) {
             String name = withoutTenant(found.tenant(), named.get());
-            return catalog.databases()
+            return databases
                     .find(found.tenant().id(), name)
-                    .thenCompose(row -> BranchKeyRules.comparable(catalog, request.key(), row))
+                    .thenCompose(row -> targets.comparable(request, row))
                     .thenApply(row -> row.orElseThrow(
                             () -> ApiError.notFound("this tenant has no database \"" + name + "\" to compare with")));
         }
         Optional<String> parent = found.row().shown().history().parentId();
         if (parent.isPresent()) {
-            return catalog.databases()
+            return databases
                     .find(found.tenant().id(), parent.get())
-                    .thenCompose(row -> BranchKeyRules.comparable(catalog, request.key(), row))
+                    .thenCompose(row -> targets.comparable(request, row))
                     .thenApply(row -> row.filter(same -> same.id().equals(parent.get()))
                             .orElseThrow(
                                     () -> ApiError.parameter(AGAINST, "is needed, because the parent was deleted")));
@@ -167,7 +176,7 @@ final class DiffRoutes {
             return SchemaDiff.between(read(program, tunnel, before), read(program, tunnel, after));
         });
         ClientGone.of(request.http()).thenRun(() -> job.completeExceptionally(new JobFailure("the client has gone")));
-        return job.orTimeout(sql.runner().settings().timeLimit().toMillis(), TimeUnit.MILLISECONDS)
+        return job.orTimeout(runner.settings().timeLimit().toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
                     throw failure instanceof TimeoutException
                             ? ApiError.timeout("the schemas were not read within the time limit: try again")
@@ -184,7 +193,7 @@ final class DiffRoutes {
             return live.get();
         }
         Source source = Jobs.await(sources.locate(Action.DIFF, side.database(), side.moment(), side.parameter()));
-        try (TemporaryBranches.Branch branch = jobs.branches().plan(side.database(), source, "diff")) {
+        try (TemporaryBranches.Branch branch = branches.plan(side.database(), source, "diff")) {
             branch.create();
             try (OwnerSession session = OwnerSession.open(tunnel, branch.name())) {
                 session.takeAllRights();

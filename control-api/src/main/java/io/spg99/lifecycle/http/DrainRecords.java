@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the records of the drains of nodes and groups. The cluster does that work by itself, also while the catalog is
  * away. So a record is brought up to date when it is read, and before a request changes what it is about.
  */
-final class DrainRecords {
+record DrainRecords(OperationRows rows, ClusterNodes nodes, Groups groups) {
 
     private static final Logger LOG = LoggerFactory.getLogger(DrainRecords.class);
 
@@ -42,16 +42,6 @@ final class DrainRecords {
     private static final Duration GOSSIP_TIME = Duration.ofSeconds(30);
 
     private static final Set<String> WITHOUT_DATABASES = Set.of("drained", "stopped", "down");
-
-    private final OperationRows rows;
-    private final ClusterNodes nodes;
-    private final Groups groups;
-
-    DrainRecords(ApiServices services) {
-        this.rows = services.catalog().operations();
-        this.nodes = services.nodes();
-        this.groups = new Groups(services.catalog().groups(), services.health().groups());
-    }
 
     CompletionStage<Void> refresh() {
         return refresh(Optional.empty());
@@ -84,7 +74,7 @@ final class DrainRecords {
 
     static HttpResponse answer(StatusCode status, Object subject, Optional<String> operationId) {
         ObjectNode json = Json.MAPPER.valueToTree(subject);
-        operationId.ifPresent(id -> json.put(OperationRoutes.FIELD, id));
+        operationId.ifPresent(id -> json.put(OperationLog.ID_FIELD, id));
         return OperationLog.withBegun(Responses.json(status, json), operationId);
     }
 

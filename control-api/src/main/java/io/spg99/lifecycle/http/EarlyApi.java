@@ -19,7 +19,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
  * The routes that work before the catalog does. The catalog needs Safekeepers, so nodes must be able to join. All other
- * routes are unavailable until {@link HttpApi#follow} replaces this.
+ * routes are unavailable until {@link ControlApi#follow} replaces this.
  *
  * @param apiKey the platform's first key; empty if it may have been revoked. Then only the {@link NodeSecret} is valid.
  */
@@ -66,6 +66,11 @@ public record EarlyApi(
                 throw notYet();
             }
             return CompletableFuture.completedStage(Optional.of(ApiKeys.ensured("first", apiKey, Instant.EPOCH)));
+        }
+
+        @Override
+        public ApiRequest note(ApiRequest request) {
+            return request;
         }
 
         @Override

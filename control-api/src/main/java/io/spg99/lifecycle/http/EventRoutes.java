@@ -26,13 +26,13 @@ final class EventRoutes {
     private record Position(long last, boolean operations, ApiKey key) {}
 
     private final EventRows events;
-    private final EventFeed feed;
     private final EventStreams streams;
+    private final EventFeed feed;
 
-    EventRoutes(ApiServices services, EventStreams streams) {
-        this.events = services.catalog().events();
-        this.feed = new EventFeed(events);
+    EventRoutes(EventRows events, EventStreams streams) {
+        this.events = events;
         this.streams = streams;
+        this.feed = new EventFeed(events);
     }
 
     List<Route> routes() {
@@ -47,7 +47,7 @@ final class EventRoutes {
     }
 
     private CompletionStage<Long> begin(ApiRequest request) {
-        Optional<Long> last = lastEvent(request);
+        Optional<Long> last = EventStreams.lastEvent(request);
         Optional<Instant> since = request.time("since");
         return events.last().thenCompose(newest -> {
             feed.reached(newest);
@@ -56,19 +56,6 @@ final class EventRoutes {
             }
             return since.isPresent() ? events.lastBefore(since.get()) : completedStage(newest);
         });
-    }
-
-    /** What a client that comes back had last. */
-    static Optional<Long> lastEvent(ApiRequest request) {
-        return request.header("Last-Event-ID").map(EventRoutes::number);
-    }
-
-    private static long number(String id) {
-        try {
-            return Long.parseLong(id);
-        } catch (NumberFormatException e) {
-            throw ApiError.badField("Last-Event-ID", "header \"Last-Event-ID\" must be the id of an event");
-        }
     }
 
     private CompletionStage<Optional<Pair<Position, ByteString>>> next(Position position) {

@@ -1,7 +1,8 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.ApiKeys;
+import io.spg99.lifecycle.catalog.BrowserLogins;
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.HashSet;
@@ -42,14 +43,16 @@ final class EventStreams {
     /** @param session empty if the reader sent the key itself */
     private record Reader(String keyId, Optional<Session> session, KillSwitch stream) {}
 
-    private final Catalog catalog;
+    private final ApiKeys apiKeys;
+    private final BrowserLogins browsers;
     private final Set<Reader> readers = new HashSet<>();
 
     /** A check is scheduled or running. */
     private boolean checking;
 
-    EventStreams(Catalog catalog) {
-        this.catalog = catalog;
+    EventStreams(ApiKeys apiKeys, BrowserLogins browsers) {
+        this.apiKeys = apiKeys;
+        this.browsers = browsers;
     }
 
     /** @param events may have empty elements, which are not sent */
@@ -75,9 +78,8 @@ final class EventStreams {
         if (!request.fromConsole()) {
             return Optional.empty();
         }
-        return Optional.of(SessionCookie.read(request.http())
-                .flatMap(catalog.browsers()::read)
-                .orElseThrow(ApiError::unauthorized));
+        return Optional.of(
+                SessionCookie.read(request.http()).flatMap(browsers::read).orElseThrow(ApiError::unauthorized));
     }
 
     private synchronized void add(Reader reader) {
@@ -110,10 +112,9 @@ final class EventStreams {
         Set<String> keys = checked.stream().map(Reader::keyId).collect(Collectors.toSet());
         Set<Session> sessions =
                 checked.stream().flatMap(reader -> reader.session().stream()).collect(Collectors.toSet());
-        catalog.apiKeys()
-                .stillValid(keys)
+        apiKeys.stillValid(keys)
                 .thenAcceptBoth(
-                        catalog.browsers().stillOpen(sessions),
+                        browsers.stillOpen(sessions),
                         (valid, open) -> checked.stream()
                                 .filter(reader -> !valid.contains(reader.keyId())
                                         || !reader.session().map(open::contains).orElse(true))
@@ -124,5 +125,18 @@ final class EventStreams {
                     }
                     scheduleCheck();
                 });
+    }
+
+    /** Returns the ID of the last event that a returning client has received. */
+    static Optional<Long> lastEvent(ApiRequest request) {
+        return request.header("Last-Event-ID").map(EventStreams::number);
+    }
+
+    private static long number(String id) {
+        try {
+            return Long.parseLong(id);
+        } catch (NumberFormatException e) {
+            throw ApiError.badField("Last-Event-ID", "header \"Last-Event-ID\" must be the id of an event");
+        }
     }
 }

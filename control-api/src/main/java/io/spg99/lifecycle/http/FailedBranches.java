@@ -2,29 +2,25 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.failedStage;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.operation.Refused;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** A branch can fail after its request was answered, and is then deleted. This tells a client that polls it why. */
-final class FailedBranches {
-
-    private FailedBranches() {}
+record FailedBranches(PathTargets targets, EventRows events) {
 
     /** Adds the reason to a 404 for such a branch. A branch key must use the id, which it knows only of its own branches. */
-    static CompletionStage<HttpResponse> explain(
-            Catalog catalog, ApiRequest request, CompletionStage<HttpResponse> answer) {
+    CompletionStage<HttpResponse> explain(ApiRequest request, CompletionStage<HttpResponse> answer) {
         return answer.exceptionallyCompose(failure -> {
             if (!(Refused.cause(failure) instanceof Refused error && error.kind() == Refused.Kind.NOT_FOUND)) {
                 return failedStage(failure);
             }
-            return TenantRoutes.find(catalog, request)
-                    .thenCompose(tenant -> catalog.events()
-                            .failedBranch(
-                                    tenant.id(),
-                                    request.path("database"),
-                                    !request.key().isBranchKey()))
+            return targets.tenant(request)
+                    .thenCompose(tenant -> events.failedBranch(
+                            tenant.id(),
+                            request.path("database"),
+                            !request.key().isBranchKey()))
                     .thenCompose(reason -> failedStage(reason.map(text -> Refused.missing("failed_branch", text))
                             .orElse(error)));
         });

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 
 /** Reads a grant from a request. Its scope and permissions follow the rules of a key. */
-record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
+record GrantFields(KeyFields keys, List<ProviderSettings> providers) {
 
     static final List<String> NAMES = List.of(
             "name",
@@ -47,10 +47,10 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
     CompletionStage<Grant.Terms> read(JsonBody body) {
         ProviderSettings provider = provider(body);
         Map<String, String> claims = claims(body, provider);
-        Scope scope = body.word("scope", Scope::parse, KeyRoutes.SCOPES).orElse(KeyRoutes.defaultScope(body));
+        Scope scope = body.word("scope", Scope::parse, KeyFields.SCOPES).orElse(KeyFields.defaultScope(body));
         Set<Permission> permissions = permissions(body, scope);
         ApiKey.Limits limits = new ApiKey.Limits(
-                KeyRoutes.sqlAccess(body).orElse(SqlAccess.NONE),
+                KeyFields.sqlAccess(body).orElse(SqlAccess.NONE),
                 body.bool("lasting").orElse(false));
         Duration lifetime = lifetime(body).orElse(provider.usualKeyLifetime());
         Optional<String> database = body.label("database");
@@ -134,7 +134,7 @@ record GrantFields(KeyRoutes keys, List<ProviderSettings> providers) {
     }
 
     private static Set<Permission> permissions(JsonBody body, Scope scope) {
-        Set<Permission> given = Set.copyOf(body.words("permissions", Permission::parse, KeyRoutes.PERMISSIONS));
+        Set<Permission> given = Set.copyOf(body.words("permissions", Permission::parse, KeyFields.PERMISSIONS));
         if (scope == Scope.TENANT && given.contains(Permission.CAN_CREATE_TENANT)) {
             throw ApiError.badField(
                     "permissions",

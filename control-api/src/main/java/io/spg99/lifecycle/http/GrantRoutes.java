@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Grant;
+import io.spg99.lifecycle.catalog.GrantRows;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.model.ObjectName;
@@ -21,7 +22,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists and changes grants. A grant can give any key, so only a global key with all permissions changes one. */
-record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> providers) {
+record GrantRoutes(GrantRows grants, KeyFields keys, List<ProviderSettings> providers) {
 
     private static final String ONE = "/v2/grants/{grant}";
 
@@ -44,7 +45,7 @@ record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> 
         requireGlobal(request);
         String name = request.body().name("name");
         return terms(request.body())
-                .thenCompose(terms -> services.catalog().grants().create(name, terms))
+                .thenCompose(terms -> grants.create(name, terms))
                 .thenApply(grant -> Responses.json(StatusCodes.CREATED, json(grant)));
     }
 
@@ -55,7 +56,7 @@ record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> 
             throw ApiError.field("name", "must be the name in the path, because a grant cannot be renamed");
         }
         return terms(request.body())
-                .thenCompose(terms -> services.catalog().grants().put(name, terms))
+                .thenCompose(terms -> grants.put(name, terms))
                 .thenApply(stored ->
                         Responses.json(stored.isNew() ? StatusCodes.CREATED : StatusCodes.OK, json(stored.grant())));
     }
@@ -66,16 +67,12 @@ record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> 
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
         requireGlobal(request);
-        return services.catalog()
-                .grants()
-                .delete(existingName(request))
+        return grants.delete(existingName(request))
                 .thenApply(found -> Responses.ok(json(found.orElseThrow(GrantRoutes::noGrant))));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return services.catalog()
-                .grants()
-                .find(existingName(request))
+        return grants.find(existingName(request))
                 .thenApply(found -> found.filter(grant -> grant.terms().scope() != Scope.GLOBAL
                                 || request.key().scope() == Scope.GLOBAL)
                         .orElseThrow(GrantRoutes::noGrant))
@@ -85,9 +82,7 @@ record GrantRoutes(ApiServices services, KeyRoutes keys, List<ProviderSettings> 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return services.catalog()
-                .grants()
-                .list(request.key(), limit, offset)
+        return grants.list(request.key(), limit, offset)
                 .thenApply(page -> Responses.page(page.map(this::json), limit, offset));
     }
 

@@ -5,15 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.group.GroupView;
-import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.lifecycle.group.Groups;
 import io.spg99.lifecycle.group.Mover;
 import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.LongOperation;
-import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.List;
 import java.util.Map;
@@ -27,29 +26,16 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists, drains, recovers and removes Safekeeper groups, and moves a database to another one. */
-final class GroupRoutes {
-
-    /** The field of a database, and of the requests that create and move one. */
-    static final String FIELD = NewDatabase.GROUP;
+record GroupRoutes(
+        PathTargets targets,
+        Databases databases,
+        Groups groups,
+        Placement placement,
+        Mover mover,
+        DrainRecords drains,
+        DatabaseAnswers answers) {
 
     private static final String GROUPS = "/v2/safekeeper-groups";
-
-    private final ApiServices services;
-    private final Groups groups;
-    private final Placement placement;
-    private final Mover mover;
-    private final DrainRecords drains;
-    private final DatabaseAnswers answers;
-
-    GroupRoutes(ApiServices services) {
-        GroupWatch watch = services.health().groups();
-        this.services = services;
-        this.groups = new Groups(services.catalog().groups(), watch);
-        this.placement = new Placement(services.catalog().groups(), watch);
-        this.mover = new Mover(services.catalog(), services.histories(), watch);
-        this.answers = new DatabaseAnswers(services);
-        this.drains = new DrainRecords(services);
-    }
 
     List<Route> routes() {
         String one = GROUPS + "/{group}";
@@ -78,11 +64,7 @@ final class GroupRoutes {
                 Route.post("/v2/tenants/{tenant}/dbs/{database}/move", this::move)
                         .accountWide()
                         .needs(Permission.CAN_SCALE)
-                        .body(List.of(FIELD)));
-    }
-
-    static Optional<SafekeeperGroup> named(ApiRequest request) {
-        return request.body().value(FIELD, SafekeeperGroup::parse, SafekeeperGroup.RULE);
+                        .body(List.of(GroupField.NAME)));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -113,9 +95,9 @@ final class GroupRoutes {
     }
 
     private CompletionStage<HttpResponse> move(ApiRequest request) {
-        SafekeeperGroup to = named(request).orElseThrow(() -> JsonBody.missing(FIELD));
-        return DatabaseRoutes.find(services.catalog(), request)
-                .thenCompose(found -> services.databases().describe(found.id()))
+        SafekeeperGroup to = GroupField.read(request.body()).orElseThrow(() -> JsonBody.missing(GroupField.NAME));
+        return targets.database(request)
+                .thenCompose(found -> databases.describe(found.id()))
                 .thenCompose(reply -> reply instanceof DatabaseReply.Described described
                         ? move(described.view(), to)
                         : completedStage(reply))

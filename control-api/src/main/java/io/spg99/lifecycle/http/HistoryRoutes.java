@@ -1,7 +1,8 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.JobRows;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -27,7 +28,13 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Shows a database's history, restores it to a moment of that history, or resets it from another database. */
-final class HistoryRoutes {
+record HistoryRoutes(
+        PathTargets targets,
+        JobRows jobs,
+        Databases databases,
+        Histories histories,
+        DatabaseOperations operations,
+        DatabaseAnswers answers) {
 
     private static final String AT = "at";
     private static final String OPERATION = "operation";
@@ -36,20 +43,6 @@ final class HistoryRoutes {
             "reset", Action.RESET,
             "build_change", Action.BUILD_CHANGE,
             "logical_replication_off", Action.LOGICAL_REPLICATION_OFF);
-
-    private final ApiServices services;
-    private final Catalog catalog;
-    private final Histories histories;
-    private final DatabaseOperations operations;
-    private final DatabaseAnswers answers;
-
-    HistoryRoutes(ApiServices services, DatabaseOperations operations) {
-        this.services = services;
-        this.catalog = services.catalog();
-        this.histories = services.histories();
-        this.operations = operations;
-        this.answers = new DatabaseAnswers(services);
-    }
 
     List<Route> routes() {
         String one = "/v2/tenants/{tenant}/dbs/{database}";
@@ -69,7 +62,7 @@ final class HistoryRoutes {
                                 "before",
                                 "must be an LSN like 0/16B3748:"
                                         + " use the before_lsn of the last commit that you have")));
-        return DatabaseRoutes.findRow(catalog, request)
+        return targets.row(request)
                 .thenCompose(row -> histories.show(row.id(), before, limit).thenApply(reply -> {
                     if (reply instanceof HistoryReply.Shown shown) {
                         return Responses.ok(shown.history());
@@ -80,10 +73,10 @@ final class HistoryRoutes {
 
     /** Which logins are lost is known only once the new timeline exists. */
     private CompletionStage<HttpResponse> losses(ApiRequest request) {
-        return DatabaseRoutes.findEvenIfOutdated(catalog, request)
-                .thenCompose(found -> services.databases()
+        return targets.evenIfOutdated(request)
+                .thenCompose(found -> databases
                         .describe(found.id())
-                        .thenCombine(catalog.jobs().mayHaveJobs(found.id()), (reply, mayHaveJobs) -> {
+                        .thenCombine(jobs.mayHaveJobs(found.id()), (reply, mayHaveJobs) -> {
                             String operation = request.query(OPERATION).orElse("restore");
                             if (operation.equals("delete")) {
                                 return Responses.ok(Map.of(

@@ -72,7 +72,7 @@ record Idempotency(KeptAnswers answers) {
         ApiKey key = request.key();
         return begin(handler)
                 .exceptionallyCompose(failure -> {
-                    ApiError error = HttpApi.error(failure);
+                    ApiError error = ApiError.from(failure);
                     return error.status().intValue() < 500
                             ? CompletableFuture.completedStage(Responses.error(error))
                             : answers.forget(key, word).thenCompose(done -> CompletableFuture.failedStage(error));

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -37,9 +37,9 @@ final class ImportField {
     }
 
     /** Adds the field to databases. One with an unfinished import is still being created, whatever its writer does. */
-    static CompletionStage<List<ObjectNode>> addTo(List<ObjectNode> databases, Catalog catalog, Sight sight) {
-        return catalog.imports()
-                .of(databases.stream().map(json -> json.path("id").asText()).toList())
+    static CompletionStage<List<ObjectNode>> addTo(List<ObjectNode> databases, ImportRows imports, Sight sight) {
+        return imports.of(
+                        databases.stream().map(json -> json.path("id").asText()).toList())
                 .thenApply(marks -> {
                     databases.forEach(json -> add(
                             json, Optional.ofNullable(marks.get(json.path("id").asText())), sight));

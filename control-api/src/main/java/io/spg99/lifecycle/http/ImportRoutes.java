@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.operation.DatabaseOperations;
@@ -12,7 +12,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Takes the reports of {@code spg99 db import}, which runs on the user's machine. */
-record ImportRoutes(Catalog catalog, DatabaseOperations operations) {
+record ImportRoutes(PathTargets targets, ImportRows imports, DatabaseOperations operations) {
 
     private static final String DATABASE_ID = "database_id";
     private static final String STATUS = "status";
@@ -30,7 +30,7 @@ record ImportRoutes(Catalog catalog, DatabaseOperations operations) {
     }
 
     private CompletionStage<HttpResponse> report(ApiRequest request) {
-        return DatabaseRoutes.find(catalog, request).thenCompose(found -> {
+        return targets.database(request).thenCompose(found -> {
             JsonBody body = request.body();
             String id = body.label(DATABASE_ID).orElseThrow(() -> JsonBody.missing(DATABASE_ID));
             String status = body.word(STATUS, word -> Optional.of(word).filter(STATUSES::contains), STATUSES)
@@ -46,7 +46,7 @@ record ImportRoutes(Catalog catalog, DatabaseOperations operations) {
             HttpResponse done = HttpResponse.create().withStatus(StatusCodes.NO_CONTENT);
             return (status.equals(COMPLETE)
                             ? operations.completeImport(request.asCaller(), found)
-                            : catalog.imports().report(id, status, error))
+                            : imports.report(id, status, error))
                     .thenApply(stored -> status.equals(UnfinishedImport.RUNNING)
                             ? done.addAttribute(OperationLog.ROUTINE, true)
                             : done);

@@ -3,7 +3,6 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.IntegrityRow;
 import io.spg99.lifecycle.catalog.IntegrityRows;
 import io.spg99.lifecycle.catalog.Permission;
@@ -20,7 +19,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Verifies and repairs the stored objects of a database, and shows the reports. No route wakes a database. */
-record IntegrityRoutes(Catalog catalog) {
+record IntegrityRoutes(PathTargets targets, IntegrityRows rows) {
 
     private static final IntegrityReport NO_REPORT = new IntegrityReport(0, 0, 0, List.of(), List.of());
 
@@ -39,21 +38,18 @@ record IntegrityRoutes(Catalog catalog) {
                 .map(mode -> Route.post(
                                 path + "/" + mode.word(),
                                 request -> find.apply(request)
-                                        .thenCompose(
-                                                database -> catalog.integrity().request(database, mode))
+                                        .thenCompose(database -> rows.request(database, mode))
                                         .thenApply(row -> OperationLog.withBegun(
                                                 Responses.json(StatusCodes.ACCEPTED, json(row)), row.operationId())))
                         .needs(Permission.CAN_SCALE));
         Route show = Route.get(
                 path + "/integrity",
-                request -> find.apply(request)
-                        .thenCompose(catalog.integrity()::of)
-                        .thenApply(row -> Responses.ok(json(row))));
+                request -> find.apply(request).thenCompose(rows::of).thenApply(row -> Responses.ok(json(row))));
         return Stream.concat(actions, Stream.of(show));
     }
 
     private CompletionStage<TimelineOwner> database(ApiRequest request) {
-        return DatabaseRoutes.findRow(catalog, request)
+        return targets.row(request)
                 .thenApply(row -> new TimelineOwner(
                         row.id(), row.spec().tenant(), row.spec().name()));
     }
@@ -61,8 +57,7 @@ record IntegrityRoutes(Catalog catalog) {
     private CompletionStage<HttpResponse> damaged(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return catalog.integrity()
-                .damaged(request.key().tenantId(), limit, offset)
+        return rows.damaged(request.key().tenantId(), limit, offset)
                 .thenApply(page -> Responses.page(page.map(IntegrityRoutes::json), limit, offset));
     }
 
@@ -81,7 +76,7 @@ record IntegrityRoutes(Catalog catalog) {
                 .put("checked_at", row.checkedAt().map(Instant::toString).orElse(null))
                 .put("checked_by", row.checkedBy().map(Mode::word).orElse(null))
                 .put("last_error", row.error().orElse(null));
-        row.operationId().ifPresent(id -> json.put(OperationRoutes.FIELD, id));
+        row.operationId().ifPresent(id -> json.put(OperationLog.ID_FIELD, id));
         return json.setAll(Json.MAPPER.<ObjectNode>valueToTree(row.report().orElse(NO_REPORT)));
     }
 }

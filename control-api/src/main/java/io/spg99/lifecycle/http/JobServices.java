@@ -1,18 +1,20 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.gateway.client.PlatformSessions;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.job.GatewayTunnel;
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.lifecycle.job.OwnerSession;
-import io.spg99.lifecycle.job.TemporaryBranches;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.OwnerSessions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlLogin;
+import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.storage.share.Shares;
 import java.net.InetAddress;
 import java.sql.SQLException;
@@ -30,22 +32,19 @@ final class JobServices implements OwnerSessions {
         T run(GatewayTunnel tunnel) throws Exception;
     }
 
-    private final ApiServices services;
-    private final SqlRoutes sql;
+    private final SqlRunner runner;
+    private final Tenants tenants;
+    private final Optional<ApiMark> apiMark;
     private final String name;
     private final Jobs jobs;
 
     /** @param purpose what the user is shown as the reason of the sessions, such as {@code schema diff} */
-    JobServices(ApiServices services, SqlRoutes sql, String purpose) {
-        this.services = services;
-        this.sql = sql;
+    JobServices(SqlRunner runner, Tenants tenants, Optional<ApiMark> apiMark, String purpose) {
+        this.runner = runner;
+        this.tenants = tenants;
+        this.apiMark = apiMark;
         this.name = PlatformSessions.name(purpose);
         this.jobs = new Jobs(purpose.replace(' ', '-'));
-    }
-
-    TemporaryBranches branches() {
-        return new TemporaryBranches(
-                sql.runner().system(), services.catalog(), services.databases(), services.secrets());
     }
 
     @Override
@@ -93,7 +92,7 @@ final class JobServices implements OwnerSessions {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         CompletableFuture<T> result = jobs.submit(new Shares.Holder(tenant.id(), database), () -> {
                     GatewayTunnel tunnel =
-                            new GatewayTunnel(sql.runner().system(), sql.runner(), mode.apply(login(client, tenant)));
+                            new GatewayTunnel(runner.system(), runner, mode.apply(login(client, tenant)));
                     // An interrupt does not end a wait for a statement, but the end of its connection does.
                     ended.thenRun(tunnel::close);
                     return work.run(tunnel);
@@ -105,14 +104,11 @@ final class JobServices implements OwnerSessions {
     }
 
     private SqlLogin login(Optional<InetAddress> client, Tenant tenant) throws InterruptedException {
-        Credentials owner = Jobs.await(services.catalog().tenants().credentials(tenant.id()))
-                .orElseThrow(Refused::noDatabase);
-        SqlLogin login = new SqlLogin(owner.pgUser(), owner.password(), "", sql.clientOption(client))
+        Credentials owner = Jobs.await(tenants.credentials(tenant.id())).orElseThrow(Refused::noDatabase);
+        SqlLogin login = new SqlLogin(owner.pgUser(), owner.password(), "", SqlRoutes.clientOption(apiMark, client))
                 .with("application_name", name);
         // What a job reads stays inside the platform, so the Gateway must not count it as egress.
-        return services.apiMark()
-                .map(mark -> login.with(mark.protocolOption(), ""))
-                .orElse(login);
+        return apiMark.map(mark -> login.with(mark.protocolOption(), "")).orElse(login);
     }
 
     static ApiError error(Throwable failure) {
@@ -120,7 +116,7 @@ final class JobServices implements OwnerSessions {
         return switch (cause) {
             case JobFailure known -> ApiError.conflict(String.valueOf(known.getMessage()));
             case SQLException refused -> ApiError.conflict(OwnerSession.reason(refused));
-            default -> HttpApi.error(cause);
+            default -> ApiError.from(cause);
         };
     }
 }

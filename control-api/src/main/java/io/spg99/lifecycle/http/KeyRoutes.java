@@ -3,20 +3,18 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.ApiKeys;
+import io.spg99.lifecycle.catalog.BrowserLogins;
+import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.catalog.NewApiKey;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.SqlAccess;
-import io.spg99.lifecycle.catalog.SqlLogins;
-import io.spg99.lifecycle.catalog.Tenant;
-import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Rights;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,29 +25,29 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
- * API keys. They are made and revoked with a key that may do everything in its account: so none gives more than it has, but for the scope
- * {@code global}, which only a global one gives.
+ * Creates, lists and revokes API keys. Only a key that may do everything in its account creates or revokes others, so
+ * none gives more than it has. Only a global key creates a global one.
  */
-record KeyRoutes(ApiServices services, ApiSettings settings) {
+record KeyRoutes(ApiKeys keys, BrowserLogins browsers, EventRows events, KeyFields fields, ApiSettings settings) {
 
-    /** In place of an id: the key that the request was made with. */
+    /** In place of an ID, this word names the key that the request was made with. */
     private static final String CURRENT = "current";
 
-    private static final String SQL = "sql";
     private static final String LASTING = "lasting";
-
-    static final List<String> SCOPES =
-            Arrays.stream(Scope.values()).map(Scope::word).toList();
-
-    static final List<String> PERMISSIONS =
-            Arrays.stream(Permission.values()).map(Permission::word).toList();
 
     List<Route> routes() {
         return List.of(
                 Route.post("/v2/keys", this::create)
                         .forAdmins()
                         .body(List.of(
-                                "name", "scope", "tenant", "database", "permissions", "expires_at", SQL, LASTING)),
+                                "name",
+                                "scope",
+                                "tenant",
+                                "database",
+                                "permissions",
+                                "expires_at",
+                                KeyFields.SQL,
+                                LASTING)),
                 Route.post("/v2/admin-keys", this::recover).open().body(List.of("name")),
                 Route.get("/v2/keys", this::list).accountWide().query("limit", "offset"),
                 Route.get("/v2/keys/{key}", this::get).forBranchKeys(),
@@ -59,9 +57,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
 
     /** Logs a browser in as the holder of the request's key: it can do there what it could do without. */
     private CompletionStage<HttpResponse> link(ApiRequest request) {
-        return services.catalog()
-                .browsers()
-                .link(request.key())
+        return browsers.link(request.key())
                 // The token is in the fragment, which browsers do not send, so it reaches no log.
                 .thenApply(word -> Responses.json(StatusCodes.CREATED, Map.of("path", "/#login=" + word)));
     }
@@ -69,9 +65,9 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
     private CompletionStage<HttpResponse> create(ApiRequest request) {
         JsonBody body = request.body();
         String name = body.label("name").orElseThrow(() -> JsonBody.missing("name"));
-        Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, PERMISSIONS));
+        Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, KeyFields.PERMISSIONS));
         Optional<Instant> expiresAt = body.expiry("expires_at");
-        Scope scope = body.word("scope", Scope::parse, SCOPES).orElse(defaultScope(body));
+        Scope scope = body.word("scope", Scope::parse, KeyFields.SCOPES).orElse(KeyFields.defaultScope(body));
         Optional<ApiKey.Limits> limits = limits(
                 body,
                 expiresAt.isPresent() && (scope == Scope.BRANCHES || permissions.contains(Permission.CAN_CREATE_DB)));
@@ -91,16 +87,15 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                     "permissions",
                     "a key for one tenant cannot have can_create_tenant: leave it out, or name no tenant and choose the scope account");
         }
-        return tenant(scope, body)
-                .thenCompose(tenant ->
-                        services.catalog().apiKeys().create(name, scope, tenant, permissions, expiresAt, limits))
+        return fields.tenant(scope, body)
+                .thenCompose(tenant -> keys.create(name, scope, tenant, permissions, expiresAt, limits))
                 .thenApply(KeyRoutes::created);
     }
 
     /** @param endsBeforePasswords whether the key expires, and would otherwise see stored passwords, which do not */
     private static Optional<ApiKey.Limits> limits(JsonBody body, boolean endsBeforePasswords) {
         Optional<Boolean> lasting = body.bool(LASTING);
-        Optional<SqlAccess> sql = sqlAccess(body);
+        Optional<SqlAccess> sql = KeyFields.sqlAccess(body);
         if (sql.isEmpty() && endsBeforePasswords && !lasting.orElse(false)) {
             sql = Optional.of(SqlAccess.OWNER);
         }
@@ -111,49 +106,19 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return sql.map(access -> new ApiKey.Limits(access, lasting.orElse(false)));
     }
 
-    static Optional<SqlAccess> sqlAccess(JsonBody body) {
-        Optional<SqlAccess> sql = body.value(SQL, SqlAccess::parse, "must be none, read, owner, or role:NAME");
-        sql.filter(SqlAccess.Role.class::isInstance)
-                .flatMap(SqlLogins::whyImpossible)
-                .ifPresent(reason -> {
-                    throw ApiError.badField(SQL, reason);
-                });
-        return sql;
-    }
-
-    static Scope defaultScope(JsonBody body) {
-        if (body.has("database")) {
-            return Scope.BRANCHES;
-        }
-        return body.has("tenant") ? Scope.TENANT : Scope.ACCOUNT;
-    }
-
     private CompletionStage<NewApiKey> createBranchKey(
             JsonBody body, String name, Optional<Instant> expiresAt, Optional<ApiKey.Limits> limits) {
-        if (!body.words("permissions", Permission::parse, PERMISSIONS).isEmpty()) {
+        if (!body.words("permissions", Permission::parse, KeyFields.PERMISSIONS).isEmpty()) {
             throw ApiError.badField(
                     "permissions", "a branch key has fixed permissions: leave out field \"permissions\"");
         }
         String database = body.label("database")
                 .orElseThrow(() -> ApiError.badField(
                         "database", "scope branches needs field \"database\" with the parent's name or id"));
-        return tenant(Scope.BRANCHES, body)
+        return fields.tenant(Scope.BRANCHES, body)
                 .thenApply(Optional::orElseThrow)
-                .thenCompose(tenant -> parent(tenant, database)
-                        .thenCompose(parent ->
-                                services.catalog().apiKeys().createBranchKey(name, tenant, parent, expiresAt, limits)));
-    }
-
-    CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {
-        return services.catalog()
-                .databases()
-                .find(tenant.id(), database)
-                .thenApply(row -> row.map(DatabaseRow::spec)
-                        .orElseThrow(() -> ApiError.badField(
-                                        "database",
-                                        "the tenant has no database \"" + database
-                                                + "\": GET …/dbs lists its databases")
-                                .mentioning("GET …/dbs")));
+                .thenCompose(tenant -> fields.parent(tenant, database)
+                        .thenCompose(parent -> keys.createBranchKey(name, tenant, parent, expiresAt, limits)));
     }
 
     /** Creates an admin key for an operator who has none. The secret is sent only after the event is stored. */
@@ -177,16 +142,14 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
                 Optional.empty(),
                 Optional.empty(),
                 List.of());
-        return services.catalog()
-                .apiKeys()
-                .create(
+        return keys.create(
                         name,
                         Scope.GLOBAL,
                         Optional.empty(),
                         Set.of(Permission.values()),
                         Optional.empty(),
                         Optional.empty())
-                .thenCompose(made -> services.catalog().events().add(event).thenApply(done -> created(made)));
+                .thenCompose(made -> events.add(event).thenApply(done -> created(made)));
     }
 
     private static HttpResponse created(NewApiKey made) {
@@ -195,32 +158,10 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         return Responses.json(StatusCodes.CREATED, json);
     }
 
-    CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {
-        if (scope != Scope.TENANT && scope != Scope.BRANCHES) {
-            if (body.has("tenant")) {
-                throw ApiError.field(
-                        "tenant", "is allowed only with scope tenant or branches: remove it, or change the scope");
-            }
-            return completedStage(Optional.empty());
-        }
-        String wanted = body.label("tenant")
-                .orElseThrow(() -> ApiError.badField(
-                        "tenant", "scope " + scope.word() + " needs field \"tenant\" with the tenant's name or id"));
-        return services.catalog().tenants().find(wanted).thenApply(found -> {
-            if (found.isEmpty()) {
-                throw ApiError.field("tenant", "does not name an existing tenant: GET /v2/tenants lists them")
-                        .mentioning("GET /v2/tenants");
-            }
-            return found;
-        });
-    }
-
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return services.catalog()
-                .apiKeys()
-                .list(request.key(), limit, offset)
+        return keys.list(request.key(), limit, offset)
                 .thenApply(page -> Responses.page(page.map(KeyRoutes::json), limit, offset));
     }
 
@@ -238,20 +179,18 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
             if (namesOwnKey(request) && !caller.isLimited()) {
                 throw ApiError.conflict("an API key cannot revoke itself: use another key for this request");
             }
-            return services.catalog().apiKeys().revoke(key.id()).thenApply(done -> Responses.ok(json(key)));
+            return keys.revoke(key.id()).thenApply(done -> Responses.ok(json(key)));
         });
     }
 
-    /** The key that the path names; 404 for one that the request's key does not see. */
+    /** Returns the key that the path names, and fails with 404 if the request's key does not see it. */
     private CompletionStage<ApiKey> find(ApiRequest request) {
         ApiKey reader = request.key();
         String wanted = request.path("key");
         if (namesOwnKey(request)) {
             return completedStage(reader);
         }
-        return services.catalog()
-                .apiKeys()
-                .get(wanted)
+        return keys.get(wanted)
                 .thenApply(found -> found.filter(key -> sees(reader, key))
                         .orElseThrow(() ->
                                 Refused.missing("api_key", "there is no such API key: GET /v2/keys lists the keys")));
@@ -278,7 +217,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         json.put("created_at", key.createdAt());
         json.put("expires_at", key.expiresAt());
         json.put("last_used_at", key.lastUsedAt());
-        json.put(SQL, key.limits().map(limits -> limits.sql().word()));
+        json.put(KeyFields.SQL, key.limits().map(limits -> limits.sql().word()));
         json.put(LASTING, key.isLasting());
         key.signIn().ifPresent(signIn -> {
             json.put("person", signIn.person());

@@ -1,9 +1,11 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.database.DatabaseReply.Described;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +17,7 @@ import java.util.stream.Stream;
  * Asks the awake databases of a list for their current figures, because those of the catalog can be minutes old. A
  * sleeping database is not asked, and one that does not answer in time keeps the catalog's figures.
  */
-record LiveViews(ApiServices services, Sight sight) {
+record LiveViews(Databases databases, AllowedAddressRows allowedAddresses, CatalogFields catalogFields) {
 
     private static final long ASK_LIMIT_MILLIS = 1000;
 
@@ -39,7 +41,7 @@ record LiveViews(ApiServices services, Sight sight) {
         if (!row.state().equals(Lifecycle.READY.word())) {
             return CompletableFuture.completedFuture(known);
         }
-        return services.databases()
+        return databases
                 .describe(known.view().id())
                 .thenApply(reply -> reply instanceof Described described ? described : known)
                 .toCompletableFuture()
@@ -48,22 +50,18 @@ record LiveViews(ApiServices services, Sight sight) {
     }
 
     /** Returns the items of a page, with the fields that only the catalog has. */
-    CompletionStage<List<ObjectNode>> items(List<Described> page) {
-        return services.catalog()
-                .allowedAddresses()
+    CompletionStage<List<ObjectNode>> items(List<Described> page, Sight sight) {
+        return allowedAddresses
                 .of(page.stream().map(database -> database.view().id()).toList())
                 .thenApply(allowed -> page.stream()
                         .map(database -> item(
                                 database, allowed.getOrDefault(database.view().id(), List.of())))
                         .toList())
-                .thenCompose(items -> ImportField.addTo(items, services.catalog(), sight))
-                .thenCompose(items -> NextJobField.addTo(items, services.catalog()))
-                .thenCompose(items -> ParentField.update(items, services.catalog()))
-                .thenCompose(items -> ReadersFields.addDsn(items, services));
+                .thenCompose(items -> catalogFields.addTo(items, sight));
     }
 
     private static ObjectNode item(Described database, List<String> addresses) {
-        ObjectNode json = AddressesField.with(database.view(), addresses);
+        ObjectNode json = DatabaseAnswers.json(database.view(), addresses);
         LoadField.all(database.load()).forEach(json::putPOJO);
         return json;
     }

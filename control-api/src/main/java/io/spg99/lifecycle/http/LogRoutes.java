@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.compute.log.LogLine;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.LogRows;
 import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.operation.Found;
@@ -26,18 +26,18 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * What a database's servers have logged for its tenant: a part as JSON, all of it as a file, or as it comes, as server-sent events. Only the
- * catalog is asked: the database is not woken, nor does it notice.
+ * Serves what a database's servers have logged for its tenant: a page as JSON, all of it as a file, or new lines as
+ * server-sent events. It reads only the catalog, so the database does not wake.
  */
-record LogRoutes(Catalog catalog, EventStreams streams) {
+record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows databases, EventStreams streams) {
 
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_LIMIT = 1000;
 
-    /** Lines that are read at once. */
+    /** This many lines are read at once. */
     private static final int AT_ONCE = 200;
 
-    /** Between two looks at the catalog for one who follows. */
+    /** A stream of new lines polls the catalog at this interval. */
     private static final Duration POLL = Duration.ofMillis(500);
 
     /** The stream of a database that was deleted ends after this time. */
@@ -52,24 +52,24 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
     }
 
     List<Route> routes() {
-        return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/logs", this::logs)
+        return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/logs", this::show)
                 .query("since", "search", "limit", "before", "follow", "format"));
     }
 
-    private CompletionStage<HttpResponse> logs(ApiRequest request) {
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
         boolean follow = request.flag("follow");
         boolean file = isFile(request);
         Optional<Instant> since = request.time("since");
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
         long before = request.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
-        return DatabaseRoutes.find(catalog, request).thenCompose(database -> {
+        return targets.database(request).thenCompose(database -> {
             if (follow) {
                 return begin(request, database, since)
                         .thenApply(from -> streams.serve(request, Source.unfoldAsync(from, this::next)));
             }
             return file
                     ? begin(request, database, Optional.of(since.orElse(Instant.EPOCH)))
-                            .thenCombine(catalog.logs().last(database.id(), Optional.empty()), this::file)
+                            .thenCombine(logs.last(database.id(), Optional.empty()), this::file)
                     : page(request, database, since, before, limit);
         });
     }
@@ -88,8 +88,7 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
 
     private CompletionStage<HttpResponse> page(
             ApiRequest request, Found database, Optional<Instant> since, long before, int limit) {
-        return catalog.logs()
-                .before(database.id(), request.sight(), before, since, search(request), limit)
+        return logs.before(database.id(), request.sight(), before, since, search(request), limit)
                 .thenApply(rows ->
                         Responses.items(rows.stream().map(LogRoutes::item).toList(), limit));
     }
@@ -107,9 +106,9 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
     }
 
     private CompletionStage<Position> begin(ApiRequest request, Found database, Optional<Instant> since) {
-        return EventRoutes.lastEvent(request)
+        return EventStreams.lastEvent(request)
                 .map(CompletableFuture::completedStage)
-                .orElseGet(() -> catalog.logs().last(database.id(), since))
+                .orElseGet(() -> logs.last(database.id(), since))
                 .thenApply(id -> new Position(id, database, request.sight(), search(request), ClusterClock.now()));
     }
 
@@ -119,8 +118,7 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
                 return CompletableFuture.completedStage(Optional.empty());
             }
             Position from = checked.get();
-            return catalog.logs()
-                    .after(from.database().id(), from.sight(), from.last(), AT_ONCE)
+            return logs.after(from.database().id(), from.sight(), from.last(), AT_ONCE)
                     .thenCompose(rows -> rows.isEmpty()
                             ? Delay.of(POLL).then(() -> CompletableFuture.completedStage(rows))
                             : CompletableFuture.completedStage(rows))
@@ -134,7 +132,7 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
             return CompletableFuture.completedStage(Optional.of(position));
         }
         Found database = position.database();
-        return catalog.databases()
+        return databases
                 .find(database.tenant().id(), database.id())
                 .thenApply(row -> row.map(
                         there -> new Position(position.last(), database, position.sight(), position.search(), now)));
@@ -157,8 +155,7 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
                 + begin.database().row().spec().name() + ".log";
         Source<ByteString, NotUsed> lines = Source.unfoldAsync(
                 begin,
-                position -> catalog.logs()
-                        .after(position.database().id(), position.sight(), position.last(), AT_ONCE)
+                position -> logs.after(position.database().id(), position.sight(), position.last(), AT_ONCE)
                         .thenApply(rows ->
                                 rows.stream().filter(row -> row.id() <= newest).toList())
                         .thenApply(rows -> rows.isEmpty()

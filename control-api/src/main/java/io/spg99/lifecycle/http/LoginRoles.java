@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Finds the role for a new temporary login. Only the database knows its roles, so this wakes it. */
-final class LoginRoles {
+record LoginRoles(JobServices sessions, Duration timeLimit) {
 
     private static final String FIND = """
             SELECT oid::bigint, CASE WHEN NOT rolcanlogin THEN 'cannot log in: give it LOGIN with ALTER ROLE'
@@ -18,14 +18,6 @@ final class LoginRoles {
             FROM pg_roles WHERE rolname = ?""";
 
     private record Role(long oid, Optional<String> obstacle) {}
-
-    private final JobServices sessions;
-    private final Duration timeLimit;
-
-    LoginRoles(ApiServices services, ApiSettings settings, SqlRoutes sql) {
-        this.sessions = new JobServices(services, sql, "new login");
-        this.timeLimit = settings.requestTimeout();
-    }
 
     /** Returns the OID of the role, and fails if no login could use it. */
     CompletionStage<Long> oidOf(Found database, String name, Optional<InetAddress> client) {

@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** Creates, lists and revokes the SQL logins that end. Only a new login for a role wakes the database. */
-record LoginRoutes(ApiServices services, CredentialRoutes credentials, LoginRoles roles) {
+/** Creates, lists and revokes temporary logins. Only a new login for a role wakes the database. */
+record LoginRoutes(PathTargets targets, SqlLogins logins, DatabaseCredentials credentials, LoginRoles roles) {
 
     private static final String EXPIRES_IN = "expires_in";
     private static final String SQL = "sql";
@@ -44,17 +44,13 @@ record LoginRoutes(ApiServices services, CredentialRoutes credentials, LoginRole
                 Route.delete(path + "/{login}", this::revoke).forBranchKeys().needsSql(SqlNeed.ANY));
     }
 
-    private SqlLogins logins() {
-        return services.catalog().sqlLogins();
-    }
-
     private CompletionStage<HttpResponse> create(ApiRequest request) {
         Duration lifetime = lifetime(request.body());
         SqlAccess access = access(request);
-        return DatabaseRoutes.find(services.catalog(), request)
+        return targets.database(request)
                 .thenCompose(found -> roleId(request, found, access)
                         .thenCompose(roleId ->
-                                logins().create(request.key(), found.row().spec(), access, roleId, lifetime))
+                                logins.create(request.key(), found.row().spec(), access, roleId, lifetime))
                         .thenApply(issued -> created(found.row().spec(), issued)));
     }
 
@@ -107,7 +103,7 @@ record LoginRoutes(ApiServices services, CredentialRoutes credentials, LoginRole
         int limit = request.limit();
         long offset = request.offset();
         return database(request)
-                .thenCompose(database -> logins().list(database, onlyOf(request.key()), limit, offset))
+                .thenCompose(database -> logins.list(database, onlyOf(request.key()), limit, offset))
                 .thenApply(page -> Responses.page(page.map(LoginRoutes::json), limit, offset));
     }
 
@@ -116,7 +112,7 @@ record LoginRoutes(ApiServices services, CredentialRoutes credentials, LoginRole
         String id = TemporaryLogin.idIn(named).orElse(named);
         return database(request)
                 .thenCompose(database -> ID.matcher(id).matches()
-                        ? logins().revoke(database, onlyOf(request.key()), id)
+                        ? logins.revoke(database, onlyOf(request.key()), id)
                         : completedStage(false))
                 .thenApply(found -> {
                     if (!found) {
@@ -128,8 +124,7 @@ record LoginRoutes(ApiServices services, CredentialRoutes credentials, LoginRole
     }
 
     private CompletionStage<DatabaseSpec> database(ApiRequest request) {
-        return DatabaseRoutes.findEvenIfOutdated(services.catalog(), request)
-                .thenApply(found -> found.row().spec());
+        return targets.evenIfOutdated(request).thenApply(found -> found.row().spec());
     }
 
     /** A key that could replace the database's password also manages the logins of other keys. */

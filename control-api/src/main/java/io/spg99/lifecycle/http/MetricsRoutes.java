@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.MeterRows;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.Resolution;
@@ -12,12 +11,12 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** What a database has done lately. Read from the catalog: the database itself is not asked. */
-record MetricsRoutes(Catalog catalog) {
+/** Shows what a database has done lately. It reads only the catalog, so the database does not wake. */
+record MetricsRoutes(PathTargets targets, MeterRows metrics) {
 
     private static final String DEFAULT_RANGE = "1h";
 
-    /** The newest ones. */
+    /** An answer lists only this many of the newest wakes. */
     private static final int MAX_WAKES = 100;
 
     List<Route> routes() {
@@ -30,10 +29,9 @@ record MetricsRoutes(Catalog catalog) {
         Resolution resolution = Resolution.parse(range).orElseThrow(() -> ApiError.parameter("range", Resolution.RULE));
         Instant to = resolution.end(ClusterClock.now());
         Instant from = resolution.begin(to);
-        return DatabaseRoutes.find(catalog, request)
-                .thenCompose(found -> catalog.metrics()
-                        .points(found.id(), resolution, from, to)
-                        .thenCombine(catalog.metrics().wakes(found.id(), from, MAX_WAKES), (points, wakes) -> {
+        return targets.database(request)
+                .thenCompose(found -> metrics.points(found.id(), resolution, from, to)
+                        .thenCombine(metrics.wakes(found.id(), from, MAX_WAKES), (points, wakes) -> {
                             Map<String, Object> json = new LinkedHashMap<>();
                             json.put("from", from);
                             json.put("to", to);

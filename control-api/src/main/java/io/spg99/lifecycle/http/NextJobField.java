@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.JobRows;
 import io.spg99.settings.DatabaseSetting;
 import java.time.Instant;
 import java.util.List;
@@ -15,9 +15,8 @@ final class NextJobField {
 
     private NextJobField() {}
 
-    static CompletionStage<List<ObjectNode>> addTo(List<ObjectNode> databases, Catalog catalog) {
-        return catalog.jobs()
-                .of(databases.stream().map(json -> json.path("id").asText()).toList())
+    static CompletionStage<List<ObjectNode>> addTo(List<ObjectNode> databases, JobRows jobs) {
+        return jobs.of(databases.stream().map(json -> json.path("id").asText()).toList())
                 .thenApply(times -> {
                     for (ObjectNode json : databases) {
                         Optional<Instant> time =

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.model.Json;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -15,8 +14,8 @@ final class OperationIds {
     private final Map<String, String> names = new HashMap<>();
 
     OperationIds() {
-        JsonNode paths = Json.read(new String(SystemRoutes.openApi(), StandardCharsets.UTF_8), JsonNode.class)
-                .path("paths");
+        JsonNode paths =
+                Json.read(OpenApi.DOCUMENT.utf8String(), JsonNode.class).path("paths");
         paths.forEachEntry((path, methods) -> methods.forEachEntry((method, operation) -> names.put(
                 method.toUpperCase(Locale.ROOT) + " " + path,
                 operation.path("operationId").asText())));

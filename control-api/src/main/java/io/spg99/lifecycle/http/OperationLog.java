@@ -19,6 +19,9 @@ record OperationLog(EventRows events, OperationIds names) {
 
     private static final Logger LOG = LoggerFactory.getLogger(OperationLog.class);
 
+    /** The field in which an answer names the operation that its request has begun. */
+    static final String ID_FIELD = "operation_id";
+
     /** The attribute of a response that says what a branch or a restore was made from. */
     static final AttributeKey<Operation.From> FROM = AttributeKey.create("source", Operation.From.class);
 

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Sight;
@@ -18,23 +17,10 @@ import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Shows the records of long operations, and cancels them. */
-final class OperationRoutes {
-
-    /** The field in which an answer names the operation that its request has begun. */
-    static final String FIELD = "operation_id";
+record OperationRoutes(OperationRows operations, DrainRecords drains, CancelRequests cancellations) {
 
     private static final String REINDEX =
             "Run REINDEX on these indexes if their text has letters that are newer than Unicode 14.";
-
-    private final Catalog catalog;
-    private final DrainRecords drains;
-    private final CancelRequests cancellations;
-
-    OperationRoutes(ApiServices services) {
-        this.catalog = services.catalog();
-        this.drains = new DrainRecords(services);
-        this.cancellations = new CancelRequests(services, drains);
-    }
 
     List<Route> routes() {
         return List.of(
@@ -46,13 +32,13 @@ final class OperationRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         OperationRows.Filter filter = new OperationRows.Filter(
                 request.key().tenantId(),
-                ActivityRoutes.database(request),
+                request.databaseFilter(),
                 request.choice("state", List.of(State.values()), State::word),
                 request.choice("kind", List.of(Kind.values()), Kind::word));
         int limit = request.limit();
         long offset = request.offset();
         return drains.refresh()
-                .thenCompose(done -> catalog.operations().list(filter, limit, offset))
+                .thenCompose(done -> operations.list(filter, limit, offset))
                 .thenApply(page -> page.map(operation -> json(request.key(), operation)))
                 .thenApply(page -> Responses.page(page, limit, offset));
     }
@@ -74,7 +60,7 @@ final class OperationRoutes {
 
     private CompletionStage<OperationRows.Row> find(ApiRequest request) {
         return drains.refresh()
-                .thenCompose(done -> catalog.operations().find(request.path("operation")))
+                .thenCompose(done -> operations.find(request.path("operation")))
                 .thenApply(row ->
                         row.filter(found -> found.isVisibleTo(request.key())).orElseThrow(OperationRoutes::notFound));
     }

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -14,11 +14,10 @@ final class ParentField {
     private ParentField() {}
 
     /** Gives each branch the current name of its parent, unless the parent was deleted. */
-    static CompletionStage<List<ObjectNode>> update(List<ObjectNode> databases, Catalog catalog) {
+    static CompletionStage<List<ObjectNode>> update(List<ObjectNode> databases, DatabaseRows rows) {
         List<ObjectNode> branches =
                 databases.stream().filter(json -> json.hasNonNull(ID)).toList();
-        return catalog.databases()
-                .names(branches.stream().map(json -> json.path(ID).asText()).toList())
+        return rows.names(branches.stream().map(json -> json.path(ID).asText()).toList())
                 .thenApply(names -> {
                     branches.forEach(
                             json -> Optional.ofNullable(names.get(json.path(ID).asText()))

@@ -7,10 +7,7 @@ import org.apache.pekko.http.scaladsl.model.ErrorInfo;
 import org.apache.pekko.http.scaladsl.model.StatusCode;
 import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
-/**
- * Answers what is no request, and so never comes to {@link HttpApi}, in the error form of the contract. Made by Pekko HTTP, by
- * its name.
- */
+/** Answers bytes that are no valid request, and so never reach {@link HttpApi}. Pekko HTTP creates it by its name. */
 final class ParseErrors extends ParsingErrorHandler {
 
     @Override

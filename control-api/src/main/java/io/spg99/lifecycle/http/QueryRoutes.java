@@ -3,7 +3,6 @@ package io.spg99.lifecycle.http;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.gateway.client.PlatformSessions;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.catalog.StatementRows;
@@ -21,8 +20,8 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** A database's running statements and statement statistics. A sleeping database is not woken. */
-record QueryRoutes(Catalog catalog, Databases databases) {
+/** Shows a database's running statements and statement statistics. A sleeping database is not woken. */
+record QueryRoutes(PathTargets targets, StatementRows statements, Databases databases) {
 
     private static final int DEFAULT_LIMIT = 100;
 
@@ -43,8 +42,8 @@ record QueryRoutes(Catalog catalog, Databases databases) {
                     .mentioning("until");
         }
         boolean ofPlatform = request.flag("platform");
-        StatementRows statements = catalog.statements();
-        return DatabaseRoutes.find(catalog, request)
+
+        return targets.database(request)
                 .thenCompose(database -> databases
                         .look(database.id(), Optional.empty())
                         .thenCompose(seen -> {
@@ -127,7 +126,7 @@ record QueryRoutes(Catalog catalog, Databases databases) {
 
     private CompletionStage<HttpResponse> cancel(ApiRequest request) {
         String id = request.path("query");
-        return DatabaseRoutes.find(catalog, request)
+        return targets.database(request)
                 .thenCompose(database -> databases.look(database.id(), Optional.of(id)))
                 .thenApply(seen -> {
                     if (!seen.cancelled()) {

@@ -39,7 +39,7 @@ record RequestOrigin(String client, Optional<String> address, Optional<String> f
 
         boolean hasSession = request.getHeader("Authorization").isEmpty()
                 && SessionCookie.read(request).isPresent();
-        if (hasSession || request.getUri().getPathString().equals(ConsoleRoutes.SESSION)) {
+        if (hasSession || request.getUri().getPathString().equals(ApiPaths.CONSOLE_SESSION)) {
             return "console";
         }
         return switch (request.getHeader("User-Agent").map(HttpHeader::value).orElse("")) {

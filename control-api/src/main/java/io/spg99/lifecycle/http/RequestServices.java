@@ -12,11 +12,14 @@ import org.apache.pekko.http.javadsl.model.headers.Authorization;
 interface RequestServices {
 
     /**
-     * Empty if the route needs no key.
+     * Returns the sender's key, or empty if the route needs none.
      *
      * @return fails, or throws, with {@link ApiError} if the sender may not do that
      */
     CompletionStage<Optional<ApiKey>> caller(Route route, HttpRequest request);
+
+    /** Tells the audit log what has been read of the request so far, and returns the request. */
+    ApiRequest note(ApiRequest request);
 
     CompletionStage<HttpResponse> perform(Route route, ApiRequest request);
 
@@ -24,10 +27,10 @@ interface RequestServices {
     CompletionStage<HttpResponse> audit(
             Route route, HttpRequest request, Function<HttpRequest, CompletionStage<HttpResponse>> answer);
 
-    /** For a path that no route has. */
+    /** Returns the error for a path that no route has. */
     ApiError nothingHere();
 
-    /** The key that the request carries. */
+    /** Returns the key that the request carries. */
     static String bearer(HttpRequest request) {
         return request.getHeader(Authorization.class)
                 .filter(header -> header.credentials().scheme().equalsIgnoreCase("Bearer"))

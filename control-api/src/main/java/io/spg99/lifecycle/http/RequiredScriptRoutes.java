@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.KeyBranches;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.operation.BranchKeyRules;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.List;
@@ -9,8 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** The SQL that a database requires for all branches of its branch keys. {@link BranchKeyRules} applies it. */
-record RequiredScriptRoutes(ApiServices services) {
+/** Keeps the SQL that a database requires for all branches of its branch keys. {@link BranchKeyRules} applies it. */
+record RequiredScriptRoutes(PathTargets targets, KeyBranches keyBranches) {
 
     private static final String SQL = "sql";
 
@@ -45,19 +47,18 @@ record RequiredScriptRoutes(ApiServices services) {
     }
 
     private CompletionStage<HttpResponse> store(String databaseId, Optional<String> script) {
-        return services.catalog().keyBranches().require(databaseId, script).thenCompose(done -> show(databaseId));
+        return keyBranches.require(databaseId, script).thenCompose(done -> show(databaseId));
     }
 
     private CompletionStage<HttpResponse> show(String databaseId) {
-        return services.catalog()
-                .keyBranches()
+        return keyBranches
                 .requiredScript(databaseId)
                 .thenCombine(
-                        services.catalog().keyBranches().outdated(databaseId),
+                        keyBranches.outdated(databaseId),
                         (script, outdated) -> Responses.ok(Map.of(SQL, script, "outdated_branches", outdated)));
     }
 
     private CompletionStage<String> databaseId(ApiRequest request) {
-        return DatabaseRoutes.find(services.catalog(), request).thenApply(Found::id);
+        return targets.database(request).thenApply(Found::id);
     }
 }

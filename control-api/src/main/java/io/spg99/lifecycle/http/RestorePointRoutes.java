@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
@@ -25,7 +26,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Creates, lists, changes and deletes the restore points of a database. */
-record RestorePointRoutes(ApiServices services) {
+record RestorePointRoutes(PathTargets targets, Sources sources, Histories histories) {
 
     private static final String NAME = "name";
     private static final String AT = "at";
@@ -77,9 +78,8 @@ record RestorePointRoutes(ApiServices services) {
                         () -> ApiError.badField(NAME, "field \"name\" is missing: send one like \"before_migration\""));
         Moment moment = FromField.moment(body, AT).orElse(Moment.NOW);
         Optional<Instant> expiry = body.expiry(EXPIRY);
-        return DatabaseRoutes.findRow(services.catalog(), request)
-                .thenCompose(row -> services.sources()
-                        .locate(Action.RESTORE_POINT, row, moment, AT)
+        return targets.row(request)
+                .thenCompose(row -> sources.locate(Action.RESTORE_POINT, row, moment, AT)
                         .thenCompose(source -> create(row, new PointRequest.Create(name, source, expiry))));
     }
 
@@ -95,7 +95,7 @@ record RestorePointRoutes(ApiServices services) {
     /** The outdated point of an earlier migration would leave the next one without a point that new branches wait for. */
     private CompletionStage<List<RestorePointView>> makeRoom(DatabaseRow row, PointRequest.Create create) {
         CompletionStage<Boolean> outdated = create.name().equals(MigrationPoint.NAME)
-                ? new MigrationPoint(services.sources(), row).isOutdated(create.from())
+                ? new MigrationPoint(sources, row).isOutdated(create.from())
                 : completedStage(false);
         return outdated.thenCompose(
                 found -> found ? ask(row, new PointRequest.Delete(create.name())) : completedStage(List.of()));
@@ -132,11 +132,11 @@ record RestorePointRoutes(ApiServices services) {
     }
 
     private CompletionStage<List<RestorePointView>> askExisting(ApiRequest request, PointRequest question) {
-        return DatabaseRoutes.findRow(services.catalog(), request).thenCompose(row -> ask(row, question));
+        return targets.row(request).thenCompose(row -> ask(row, question));
     }
 
     private CompletionStage<List<RestorePointView>> ask(DatabaseRow row, PointRequest request) {
-        return services.histories().points(row.id(), request).thenApply(reply -> switch (reply) {
+        return histories.points(row.id(), request).thenApply(reply -> switch (reply) {
             case HistoryReply.Points found -> found.points();
             case HistoryReply.NoSuchPoint none -> List.of();
             default -> throw Sources.refusal(row, reply);

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.RoleReach;
+import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.operation.SqlNeed;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Tells which roles of a database are shared, and with which databases. It reads only the catalog. */
-record RoleSharingRoutes(Catalog catalog) {
+record RoleSharingRoutes(PathTargets targets, SharedRoleRows roles) {
 
     private static final String ROLE = "role";
 
@@ -21,8 +21,8 @@ record RoleSharingRoutes(Catalog catalog) {
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
-        return DatabaseRoutes.find(catalog, request)
-                .thenCompose(found -> catalog.roles().reach(found.id(), request.query(ROLE)))
+        return targets.database(request)
+                .thenCompose(found -> roles.reach(found.id(), request.query(ROLE)))
                 .thenApply(RoleSharingRoutes::answer);
     }
 

@@ -100,7 +100,7 @@ record Route(
 
     /**
      * Admits branch keys, which all other routes refuse. The handler must find its database with {@link
-     * DatabaseRoutes#find}, and must not use the tenant's password.
+     * PathTargets}, and must not use the tenant's password.
      */
     Route forBranchKeys() {
         return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, mayBeEmpty, limited, handler);

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.compute.job.JobObstacle;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.JobRows;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.job.CronTables;
 import io.spg99.lifecycle.job.OwnerSession;
@@ -22,9 +22,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * Shows a database's scheduled jobs and their runs. It reads them by SQL, which wakes the database. Commands and error
  * messages can hold passwords and rows, so a key needs the same right as for SQL.
  */
-final class ScheduledJobRoutes {
-
-    static final String JOBS = "/v2/tenants/{tenant}/dbs/{database}/jobs";
+record ScheduledJobRoutes(PathTargets targets, JobRows jobs, JobServices sessions, Duration timeLimit) {
 
     private static final int DEFAULT_JOBS = 100;
 
@@ -35,20 +33,12 @@ final class ScheduledJobRoutes {
         HttpResponse answer(Found database, OwnerSession session) throws SQLException;
     }
 
-    private final Catalog catalog;
-    private final JobServices sessions;
-    private final Duration timeLimit;
-
-    ScheduledJobRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
-        this.catalog = services.catalog();
-        this.sessions = new JobServices(services, sql, "list of jobs");
-        this.timeLimit = settings.requestTimeout();
-    }
-
     List<Route> routes() {
         return List.of(
-                Route.get(JOBS, this::list).needsSql(SqlNeed.READING_ALL).query("limit", "offset"),
-                Route.get(JOBS + "/{job}/runs", this::runs)
+                Route.get(ApiPaths.JOBS, this::list)
+                        .needsSql(SqlNeed.READING_ALL)
+                        .query("limit", "offset"),
+                Route.get(ApiPaths.JOBS + "/{job}/runs", this::runs)
                         .needsSql(SqlNeed.READING_ALL)
                         .query("limit", "before"));
     }
@@ -56,8 +46,8 @@ final class ScheduledJobRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = (int) request.number("limit", DEFAULT_JOBS, 1, ApiRequest.MAX_LIMIT);
         long offset = request.offset();
-        return DatabaseRoutes.find(catalog, request)
-                .thenCompose(found -> catalog.jobs().obstacle(found.row().spec().databaseId()))
+        return targets.database(request)
+                .thenCompose(found -> jobs.obstacle(found.row().spec().databaseId()))
                 .thenCompose(obstacle -> list(request, limit, offset, obstacle));
     }
 
@@ -108,7 +98,7 @@ final class ScheduledJobRoutes {
     }
 
     private CompletionStage<HttpResponse> read(ApiRequest request, Reading reading) {
-        return DatabaseRoutes.find(catalog, request)
+        return targets.database(request)
                 .thenCompose(found -> sessions.read(found, request.address(), timeLimit, session -> {
                             session.execute(LIMIT_LOCK_WAITS);
                             return reading.answer(found, session);
@@ -120,8 +110,7 @@ final class ScheduledJobRoutes {
     private CompletionStage<HttpResponse> explain(Found database, Throwable failure) {
         ApiError error = JobServices.error(failure);
         boolean enabled = JobSetting.isOn(database.row().shown().more());
-        return catalog.jobs()
-                .obstacle(database.row().spec().databaseId())
+        return jobs.obstacle(database.row().spec().databaseId())
                 .exceptionally(unknown -> Optional.empty())
                 .thenApply(obstacle -> {
                     throw obstacle.filter(any -> enabled)

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
+import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingServer;
@@ -17,9 +18,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 record SiblingApi(DatabaseOperations operations, StatementLog log) implements TenantApi {
 
     /** Answers the statements of all nodes until the actor system ends. */
-    void serve(ActorSystem<?> system, ApiServices services) {
-        SiblingStatements statements = new SiblingStatements(new SiblingContext(
-                services.catalog(), this, system.settings().config().getBoolean(SiblingContext.SETTING)));
+    void serve(ActorSystem<?> system, Catalog catalog) {
+        SiblingStatements statements = new SiblingStatements(
+                new SiblingContext(catalog, this, system.settings().config().getBoolean(SiblingContext.SETTING)));
         Supervisor.of(system)
                 .spawn(SiblingServer.create(statements::answer), "siblings-" + UUID.randomUUID(), OnFailure.RESTART);
     }

@@ -2,9 +2,10 @@ package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
 import io.spg99.base.text.Digests;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Grant;
+import io.spg99.lifecycle.catalog.GrantRows;
 import io.spg99.lifecycle.catalog.NewApiKey;
+import io.spg99.lifecycle.catalog.SignIns;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.signin.Provider;
 import io.spg99.lifecycle.signin.ProviderSettings;
@@ -25,13 +26,15 @@ final class SignInRoutes {
     private static final String CODE = "code";
     private static final String SECRET = "secret";
 
-    private final Catalog catalog;
+    private final GrantRows grants;
+    private final SignIns signIns;
     private final List<Provider> providers;
     private final List<Map<String, String>> forPeople;
     private final SignInRate rate;
 
-    SignInRoutes(Catalog catalog, Config config) {
-        this.catalog = catalog;
+    SignInRoutes(GrantRows grants, SignIns signIns, Config config) {
+        this.grants = grants;
+        this.signIns = signIns;
         this.providers = Provider.forJobs(config);
         this.forPeople = ProviderSettings.all(config).stream()
                 .filter(ProviderSettings::isForPeople)
@@ -68,7 +71,7 @@ final class SignInRoutes {
     private CompletionStage<NewApiKey> withToken(ApiRequest request) {
         String name = grantName(request.body()).orElseThrow(() -> JsonBody.missing(GRANT));
         String token = required(request.body(), TOKEN).strip();
-        return catalog.grants().find(name).thenCompose(found -> {
+        return grants.find(name).thenCompose(found -> {
             Grant grant = found.orElseThrow(SignInRoutes::noGrant);
             Provider provider = providers.stream()
                     .filter(known -> known.name().equals(grant.terms().provider()))
@@ -79,7 +82,7 @@ final class SignInRoutes {
                 job.mismatch(grant.terms().claims()).ifPresent(mismatch -> {
                     throw ApiError.forbidden(mismatch.reason(), Map.of("claim", mismatch.claim()));
                 });
-                return catalog.signIns().forJob(job.person(), grant);
+                return signIns.forJob(job.person(), grant);
             });
         });
     }
@@ -92,8 +95,7 @@ final class SignInRoutes {
 
     private CompletionStage<NewApiKey> withCode(JsonBody body) {
         String challenge = Digests.sha256Hex(required(body, SECRET));
-        return catalog.signIns()
-                .redeem(required(body, CODE), challenge, grantName(body))
+        return signIns.redeem(required(body, CODE), challenge, grantName(body))
                 .thenApply(made -> made.orElseThrow(() -> new SignInRefused(
                         "the code is wrong, has expired, was used, or belongs to another link: log in again")));
     }

@@ -1,14 +1,18 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
+import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.KeptAnswers;
+import io.spg99.lifecycle.catalog.SqlLogins;
+import io.spg99.lifecycle.catalog.Tenants;
+import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.SqlNeed;
 import io.spg99.lifecycle.operation.Target;
-import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlEgress;
 import io.spg99.lifecycle.sql.SqlLogin;
@@ -28,7 +32,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
-import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -36,63 +39,53 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.apache.pekko.http.javadsl.model.ws.BinaryMessage;
 import org.apache.pekko.http.javadsl.model.ws.Message;
 import org.apache.pekko.http.javadsl.model.ws.WebSocketUpgrade;
 import org.apache.pekko.stream.Materializer;
 import org.apache.pekko.stream.SystemMaterializer;
 import org.apache.pekko.stream.javadsl.Flow;
-import scala.jdk.javaapi.DurationConverters;
 
 /**
- * SQL over HTTP, for functions at the edge, browsers and the Console. Who names a user and his password in the request is that user; who
- * has an API key that may see the tenant's credentials is the tenant's. A limited key uses a login that ends.
+ * Runs SQL over HTTP, for functions at the edge, browsers and the Console. A request that names a user and its password
+ * runs as that user. One with an API key runs as the tenant's user, or with a temporary login if the key is limited.
  */
 final class SqlRoutes {
 
-    /** Of a WebSocket that is silent; less than what servers and proxies wait for. */
-    static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
-
-    /** Beyond the time limit: enough to learn what became of a cancelled statement, and to store the answer. */
-    private static final Duration LATER = Duration.ofSeconds(30);
-
     private static final String ENFORCE_READ_ONLY = "enforce_read_only";
 
-    private final ActorSystem<?> system;
-    private final ApiServices services;
-    private final Catalog catalog;
     private final SqlRunner runner;
+    private final PathTargets targets;
+    private final Tenants tenants;
+    private final DatabaseRows databases;
+    private final SqlLogins logins;
+    private final KeptAnswers answers;
+    private final Optional<ApiMark> apiMark;
+    private final Meter meter;
     private final Materializer materializer;
     private final Shares tunnels;
     private final AllowedOrigins origins;
 
-    private SqlRoutes(ActorSystem<?> system, ApiServices services, SqlRunner runner, Materializer materializer) {
-        this.system = system;
-        this.services = services;
-        this.catalog = services.catalog();
+    SqlRoutes(
+            SqlRunner runner,
+            PathTargets targets,
+            Tenants tenants,
+            DatabaseRows databases,
+            SqlLogins logins,
+            KeptAnswers answers,
+            Optional<ApiMark> apiMark,
+            Meter meter) {
         this.runner = runner;
+        this.targets = targets;
+        this.tenants = tenants;
+        this.databases = databases;
+        this.logins = logins;
+        this.answers = answers;
+        this.apiMark = apiMark;
+        this.meter = meter;
+        this.materializer = SystemMaterializer.get(runner.system()).materializer();
         this.tunnels = new Shares(runner.settings().maxTunnels());
-        this.origins = new AllowedOrigins(system.settings().config());
-        this.materializer = materializer;
-    }
-
-    static SqlRoutes with(ActorSystem<?> system, ApiServices services) {
-        SqlSettings settings = SqlSettings.from(system.settings().config());
-        return new SqlRoutes(
-                system,
-                services,
-                new SqlRunner(system, settings, services.gatewayAddress(), services::currentCa),
-                SystemMaterializer.get(system).materializer());
-    }
-
-    ActorSystem<?> system() {
-        return system;
-    }
-
-    /** A connection on which nothing moves for longer is closed, but not while its client waits for a long query. */
-    static Duration longestSilence(ActorSystem<?> system) {
-        return SqlSettings.from(system.settings().config()).timeLimit().plus(LATER.multipliedBy(2));
+        this.origins = new AllowedOrigins(runner.system().settings().config());
     }
 
     List<Route> routes() {
@@ -122,17 +115,8 @@ final class SqlRoutes {
                         .raw());
     }
 
-    /** Export and import, which share the login and the limits of these. */
-    List<Route> csvRoutes() {
-        return new CsvRoutes(services, this, materializer).routes();
-    }
-
-    List<Route> requestRoutes() {
-        return new RequestRoutes(catalog.answers(), longestAnswer()).routes();
-    }
-
-    /** What browsers and WebSockets need beside these. */
-    List<Route> doors() {
+    /** Returns the routes that browsers and WebSockets need, which {@code openapi.json} does not describe. */
+    List<Route> browserRoutes() {
         return List.of(
                 Route.of(HttpMethods.OPTIONS, "/sql", this::allow).open(),
                 // Clients name the address that they think they are connected with.
@@ -164,8 +148,8 @@ final class SqlRoutes {
                                 "header \"" + ConnectionString.HEADER
                                         + "\" is missing: send the database's DSN in it"))))
                 .exceptionallyCompose(failure -> refuse(request, failure))
-                .thenCompose(login -> run(request, login.with(clientOption(request.address())), SqlBody::work))
-                .exceptionally(failure -> Responses.error(HttpApi.error(failure)))
+                .thenCompose(login -> run(request, login.with(clientOption(apiMark, request.address())), SqlBody::work))
+                .exceptionally(failure -> Responses.error(ApiError.from(failure)))
                 .thenApply(response -> response.addHeaders(forPage));
     }
 
@@ -177,28 +161,26 @@ final class SqlRoutes {
     /** Returns the key's login to the database that the path names. If there is none, the body is discarded. */
     CompletionStage<SqlLogin> tenantLogin(ApiRequest request) {
         Map<String, String> name = Map.of("application_name", applicationName(request));
-        return (request.key().isLimited() ? endingLogin(request) : ownersLogin(request))
-                .thenApply(login -> login.with(name).with(clientOption(request.address())))
+        return (request.key().isLimited() ? temporaryLogin(request) : ownersLogin(request))
+                .thenApply(login -> login.with(name).with(clientOption(apiMark, request.address())))
                 .exceptionallyCompose(failure -> refuse(request, failure));
     }
 
     private CompletionStage<SqlLogin> ownersLogin(ApiRequest request) {
-        return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
+        return targets.tenant(request)
+                .thenCompose(tenant -> tenants.credentials(tenant.id()))
                 .thenApply(found -> login(found.orElseThrow(Refused::noTenant), request.path("database")));
     }
 
     /** The Gateway enforces the key's SQL access, ends the session with the key, and logs the person. */
-    private CompletionStage<SqlLogin> endingLogin(ApiRequest request) {
+    private CompletionStage<SqlLogin> temporaryLogin(ApiRequest request) {
         ApiKey key = request.key();
         String named = request.path("database");
         String suffix = named.endsWith(TenantDirectory.READ_SUFFIX) ? TenantDirectory.READ_SUFFIX : "";
         Target target = new Target(request.path("tenant"), named.substring(0, named.length() - suffix.length()));
-        return new Targets(catalog)
-                .contents(request.asCaller(), target)
+        return targets.database(request, target)
                 .thenApply(found -> found.row().spec())
-                .thenCompose(database -> catalog.sqlLogins()
-                        .shared(key, database, key.sql())
+                .thenCompose(database -> logins.shared(key, database, key.sql())
                         .thenApply(issued -> login(issued.credentials(), database.name() + suffix)));
     }
 
@@ -214,80 +196,70 @@ final class SqlRoutes {
     }
 
     /** Returns the startup option that names the request's client, so that the Gateway checks its address. */
-    Map<String, String> clientOption(Optional<InetAddress> address) {
-        return address.flatMap(client -> services.apiMark().map(mark -> Map.of(mark.clientOption(client), "")))
+    static Map<String, String> clientOption(Optional<ApiMark> apiMark, Optional<InetAddress> address) {
+        return address.flatMap(client -> apiMark.map(mark -> Map.of(mark.clientOption(client), "")))
                 .orElse(Map.of());
     }
 
-    SqlRunner runner() {
-        return runner;
-    }
-
-    private Duration longestAnswer() {
-        return runner.settings().timeLimit().plus(LATER);
-    }
-
-    /** Gives the request the time limit of SQL instead of the API's, and returns how long its answer can take. */
-    Duration extendTimeout(HttpRequest http) {
-        Duration longest = longestAnswer();
-        http.getHeader(TimeoutAccess.class)
-                .ifPresent(header -> header.timeoutAccess()
-                        .update(
-                                DurationConverters.toScala(longest),
-                                late -> Responses.outcomeUnknown("the request was not answered in time")));
-        return longest;
+    /** Returns a new counter for the answer to one request. */
+    SqlEgress egress() {
+        return new SqlEgress(apiMark, meter);
     }
 
     private CompletionStage<HttpResponse> run(ApiRequest request, SqlLogin login, Function<SqlBody, SqlWork> reader) {
         HttpRequest http = request.http();
         SqlSettings settings = runner.settings();
-        Duration longest = extendTimeout(http);
-        SqlIdempotency idempotency = new SqlIdempotency(catalog.answers(), request);
+        Duration longest = new SqlTimeouts(settings).extend(http);
+        SqlIdempotency idempotency = new SqlIdempotency(answers, request);
         // One that does not say how long it is may be as long as any.
         long bytes = http.entity().getContentLengthOption().orElse(settings.maxRequestBytes());
         if (bytes > settings.maxRequestBytes()) {
             return refuse(request, ApiError.tooLarge(settings.maxRequestBytes()));
         }
-        SqlEgress egress = new SqlEgress(services.apiMark(), services.meter());
+        SqlEgress egress = egress();
         AtomicBoolean admitted = new AtomicBoolean();
         Supplier<CompletionStage<SqlRequest>> read = () -> {
             admitted.set(true);
-            return HttpApi.read(http, settings.maxRequestBytes(), materializer).thenCompose(json -> {
-                SqlBody body = new SqlBody(request, json.toArray());
-                SqlLogin as = body.applyTo(login);
-                SqlRequest asked = new SqlRequest(
-                        request.flag(ENFORCE_READ_ONLY) ? ReadOnlyMode.requestIn(as) : as, reader.apply(body), egress);
-                AuditedRequest.runs(http, asked.work());
-                return idempotency.claim(body, longest).thenApply(first -> asked);
-            });
+            return RequestBodies.read(http, settings.maxRequestBytes(), materializer)
+                    .thenCompose(json -> {
+                        SqlBody body = new SqlBody(request, json.toArray());
+                        SqlLogin as = body.applyTo(login);
+                        SqlRequest asked = new SqlRequest(
+                                request.flag(ENFORCE_READ_ONLY) ? ReadOnlyMode.requestIn(as) : as,
+                                reader.apply(body),
+                                egress);
+                        AuditedRequest.runs(http, asked.work());
+                        return idempotency.claim(body, longest).thenApply(first -> asked);
+                    });
         };
         CompletableFuture<Void> gone = ClientGone.of(http).toCompletableFuture();
         return runner.run(login, bytes, read, gone)
                 .thenApply(outcome -> AuditedRequest.ended(http, outcome))
                 .thenCompose(outcome -> admitted.get()
                         ? idempotency.settle(outcome, SqlResponses.of(outcome, settings))
-                        : HttpApi.discard(http, materializer).thenApply(done -> SqlResponses.of(outcome, settings)))
+                        : RequestBodies.discard(http, materializer)
+                                .thenApply(done -> SqlResponses.of(outcome, settings)))
                 .exceptionallyCompose(failure -> Refused.cause(failure) instanceof SqlIdempotency.Repeated repeated
                         ? chargeRepetition(request, egress).thenApply(charged -> repeated.response())
                         : CompletableFuture.failedStage(failure))
                 .thenApply(response -> gone.isDone() ? response : SqlResponses.counted(response, egress));
     }
 
-    /** For a request whose body has not been read. */
+    /** Refuses a request whose body has not been read. */
     <T> CompletionStage<T> refuse(ApiRequest request, Throwable failure) {
-        return HttpApi.discard(request.http(), materializer)
+        return RequestBodies.discard(request.http(), materializer)
                 .thenCompose(done -> CompletableFuture.failedStage(failure));
     }
 
     /** A kept answer is egress too. No Gateway has named its database, so the catalog is asked. */
     private CompletionStage<Void> chargeRepetition(ApiRequest request, SqlEgress egress) {
         AuditedRequest.replayed(request.http());
-        return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> catalog.databases().find(tenant.id(), request.path("database")))
+        return targets.tenant(request)
+                .thenCompose(tenant -> databases.find(tenant.id(), request.path("database")))
                 .thenAccept(found -> found.ifPresent(database -> egress.chargeTo(database.id())));
     }
 
-    /** PostgreSQL's protocol in binary messages, for {@code Pool} and {@code Client} of the same package. */
+    /** Carries PostgreSQL's protocol in binary messages, for {@code Pool} and {@code Client} of Neon's driver. */
     private CompletionStage<HttpResponse> tunnel(ApiRequest request) {
         // A browser asks for no permission before it opens a WebSocket.
         origins.admit(request.http());
@@ -306,7 +278,7 @@ final class SqlRoutes {
                     return nothing;
                 })
                 .flatMapConcat(message -> message.asBinaryMessage().getStreamedData())
-                .via(runner.tunnel(clientOption(request.address()), place::moveTo))
+                .via(runner.tunnel(clientOption(apiMark, request.address()), place::moveTo))
                 .map(BinaryMessage::create);
         return CompletableFuture.completedStage(upgrade.handleMessagesWith(messages));
     }

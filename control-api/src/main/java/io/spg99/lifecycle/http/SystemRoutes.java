@@ -2,12 +2,7 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.spg99.lifecycle.model.Json;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,10 +15,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.util.ByteString;
 
-/** What needs no key: health, metrics, the CA's certificate, and the API's own description. */
+/** Serves what needs no key: health, metrics, the CA's certificate, and the API's own description. */
 record SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<String> ca) {
-
-    private static final ByteString OPEN_API = withSettings("openapi.json");
 
     List<Route> routes() {
         return List.of(
@@ -31,24 +24,6 @@ record SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<Stri
                 Route.get("/v2/openapi.json", this::description).open(),
                 Route.get("/v2/ca.crt", this::ca).open(),
                 Route.get("/metrics", this::metrics).open());
-    }
-
-    static byte[] openApi() {
-        return OPEN_API.toArray();
-    }
-
-    private static ByteString withSettings(String name) {
-        try (InputStream in = SystemRoutes.class.getResourceAsStream(name)) {
-            if (in == null) {
-                throw new IllegalStateException(name + " is missing from the program");
-            }
-            JsonNode document = Json.MAPPER.readTree(in);
-            SettingSchemas.addTo(document);
-            return ByteString.fromArray(
-                    Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(document));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     private CompletionStage<HttpResponse> health(ApiRequest request) {
@@ -76,7 +51,7 @@ record SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<Stri
     }
 
     private CompletionStage<HttpResponse> description(ApiRequest request) {
-        return completedStage(HttpResponse.create().withEntity(ContentTypes.APPLICATION_JSON, OPEN_API));
+        return completedStage(HttpResponse.create().withEntity(ContentTypes.APPLICATION_JSON, OpenApi.DOCUMENT));
     }
 
     private CompletionStage<HttpResponse> ca(ApiRequest request) {

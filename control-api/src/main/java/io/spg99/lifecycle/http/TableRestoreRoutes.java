@@ -1,10 +1,13 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.OperationRows;
+import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.TableRestore;
 import io.spg99.lifecycle.catalog.TableRestoreRows;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.lifecycle.job.TemporaryBranches;
@@ -34,7 +37,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Restores one table beside the present one. That can take hours, so the caller polls its status. */
-final class TableRestoreRoutes {
+record TableRestoreRoutes(
+        ActorSystem<?> system,
+        PathTargets targets,
+        TableRestoreRows rows,
+        DatabaseRows databaseRows,
+        Databases databases,
+        Sources sources,
+        JobServices jobs,
+        TemporaryBranches branches,
+        Secrets secrets) {
 
     private static final Logger LOG = LoggerFactory.getLogger(TableRestoreRoutes.class);
 
@@ -48,20 +60,6 @@ final class TableRestoreRoutes {
     private static final Duration LOOK = Duration.ofSeconds(2);
     private static final Duration SILENCE = Duration.ofMinutes(1);
 
-    private final ApiServices services;
-    private final TableRestoreRows rows;
-    private final Sources sources;
-    private final JobServices jobs;
-    private final ActorSystem<?> system;
-
-    TableRestoreRoutes(ApiServices services, SqlRoutes sql) {
-        this.services = services;
-        this.rows = services.catalog().tableRestores();
-        this.sources = services.sources();
-        this.jobs = new JobServices(services, sql, "table restore");
-        this.system = sql.runner().system();
-    }
-
     List<Route> routes() {
         String list = "/v2/tenants/{tenant}/dbs/{database}/table-restores";
         return List.of(
@@ -70,7 +68,7 @@ final class TableRestoreRoutes {
     }
 
     private CompletionStage<HttpResponse> restore(ApiRequest request) {
-        return DatabaseRoutes.find(services.catalog(), request).thenCompose(found -> {
+        return targets.database(request).thenCompose(found -> {
             JsonBody body = request.body();
             TableCopy.Request copy = new TableCopy.Request(
                     body.label(TABLE).orElseThrow(() -> JsonBody.missing(TABLE)),
@@ -86,13 +84,13 @@ final class TableRestoreRoutes {
     }
 
     private static ObjectNode json(TableRestore restore) {
-        return Json.MAPPER.<ObjectNode>valueToTree(restore).put(OperationRoutes.FIELD, restore.id());
+        return Json.MAPPER.<ObjectNode>valueToTree(restore).put(OperationLog.ID_FIELD, restore.id());
     }
 
     private CompletionStage<TableRestore> start(
             ApiRequest request, Found found, Source source, TableCopy.Request copy) {
-        TemporaryBranches.Branch branch = jobs.branches().plan(found.row(), source, TABLE);
-        TableRestore begun = TableRestore.begun(services.secrets().id(), copy.table(), branch.name());
+        TemporaryBranches.Branch branch = branches.plan(found.row(), source, TABLE);
+        TableRestore begun = TableRestore.begun(secrets.id(), copy.table(), branch.name());
         return rows.write(found.id(), begun).thenApply(stored -> {
             CompletableFuture<TableRestore.Result> job =
                     jobs.start(request.address(), found.tenant(), request.path("database"), tunnel -> {
@@ -135,7 +133,7 @@ final class TableRestoreRoutes {
 
     /** While the job waited, its database may have been deleted, and another one may have taken the name. */
     private String presentName(Found found) throws InterruptedException {
-        return Jobs.await(services.catalog().databases().find(found.tenant().id(), found.id()))
+        return Jobs.await(databaseRows.find(found.tenant().id(), found.id()))
                 .orElseThrow(Refused::noDatabase)
                 .spec()
                 .name();
@@ -143,8 +141,7 @@ final class TableRestoreRoutes {
 
     /** A reset may have masked the branch while the job waited. A later reset ends the job's transaction. */
     private void requireSameMask(Found found) {
-        DatabaseReply now =
-                services.databases().describe(found.id()).toCompletableFuture().join();
+        DatabaseReply now = databases.describe(found.id()).toCompletableFuture().join();
         if (!(now instanceof DatabaseReply.Described described)) {
             throw new JobFailure("the database does not answer, or was deleted: try again");
         }
@@ -192,7 +189,7 @@ final class TableRestoreRoutes {
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
-        return DatabaseRoutes.find(services.catalog(), request)
+        return targets.database(request)
                 .thenCompose(found -> rows.find(found.id(), request.path("restore"), SILENCE))
                 .thenApply(found -> Responses.ok(json(found.orElseThrow(
                         () -> ApiError.notFound("this database has no such table restore: their results are kept for "

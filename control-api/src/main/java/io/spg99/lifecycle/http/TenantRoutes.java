@@ -4,17 +4,16 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.model.ConnectionLines;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.KeyedSerializer;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.SqlNeed;
-import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.operation.Use;
 import io.spg99.settings.DatabaseSetting;
 import java.util.LinkedHashMap;
@@ -22,26 +21,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** Tenants and their credentials. */
+/** Creates, lists, changes and deletes tenants, and shows and rotates their credentials. */
 final class TenantRoutes {
 
+    private static final String PURGE = "purge";
     private static final String LOCALE = DatabaseSetting.LOCALE.field();
 
-    private final Catalog catalog;
+    private final PathTargets targets;
+    private final Tenants tenants;
     private final DatabaseOperations operations;
-    private final ApiServices services;
     private final ApiSettings settings;
+    private final Supplier<String> gatewayAddress;
     private final KeyedSerializer changes = new KeyedSerializer();
 
-    TenantRoutes(ApiServices services, ApiSettings settings, DatabaseOperations operations) {
-        this.settings = settings;
-        this.services = services;
-        this.catalog = services.catalog();
+    TenantRoutes(
+            PathTargets targets,
+            Tenants tenants,
+            DatabaseOperations operations,
+            ApiSettings settings,
+            Supplier<String> gatewayAddress) {
+        this.targets = targets;
+        this.tenants = tenants;
         this.operations = operations;
+        this.settings = settings;
+        this.gatewayAddress = gatewayAddress;
     }
 
     List<Route> routes() {
@@ -59,7 +67,7 @@ final class TenantRoutes {
                         .body(List.of(LOCALE)),
                 Route.delete("/v2/tenants/{tenant}", this::delete)
                         .rightsOf(Use.DELETE_TENANT)
-                        .query("cascade", DeletedDatabases.PURGE),
+                        .query("cascade", PURGE),
                 Route.get("/v2/tenants/{tenant}/credentials", this::credentials).needsSql(SqlNeed.OWNER),
                 Route.post("/v2/tenants/{tenant}/credentials/rotate", this::rotate)
                         .needs(Permission.CAN_CREATE_DB)
@@ -81,16 +89,14 @@ final class TenantRoutes {
     private CompletionStage<HttpResponse> change(ApiRequest request) {
         Optional<String> named = namedLocale(request);
         Optional<String> locale = named.filter(value -> !DatabaseSetting.isReset(value));
-        return find(catalog, request)
+        return targets.tenant(request)
                 .thenCompose(tenant -> named.isEmpty()
                         ? describe(tenant)
-                        : catalog.tenants().setLocale(tenant.id(), locale).thenCompose(done -> describe(tenant)));
+                        : tenants.setLocale(tenant.id(), locale).thenCompose(done -> describe(tenant)));
     }
 
     private CompletionStage<HttpResponse> describe(Tenant tenant) {
-        return catalog.tenants()
-                .locales(List.of(tenant.id()))
-                .thenApply(locales -> Responses.ok(json(tenant, locales)));
+        return tenants.locales(List.of(tenant.id())).thenApply(locales -> Responses.ok(json(tenant, locales)));
     }
 
     private static Map<String, Object> json(Tenant tenant, Map<String, String> locales) {
@@ -100,13 +106,10 @@ final class TenantRoutes {
     }
 
     private CompletionStage<HttpResponse> create(ApiKey key, String name, Optional<String> locale) {
-        return catalog.tenants()
-                .create(name)
+        return tenants.create(name)
                 .thenCompose(made -> locale.isEmpty()
                         ? completedStage(made)
-                        : catalog.tenants()
-                                .setLocale(made.tenant().id(), locale)
-                                .thenApply(done -> made))
+                        : tenants.setLocale(made.tenant().id(), locale).thenApply(done -> made))
                 .thenApply(made -> {
                     Map<String, Object> json = json(made.tenant());
                     json.put(LOCALE, locale);
@@ -120,8 +123,7 @@ final class TenantRoutes {
         String name = request.name("tenant");
         return changes.submit(
                 name,
-                () -> catalog.tenants()
-                        .find(name)
+                () -> tenants.find(name)
                         .thenCompose(found -> found.isPresent()
                                 ? describe(found.get())
                                 : create(request.key(), name, Optional.empty())));
@@ -130,21 +132,15 @@ final class TenantRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return catalog.tenants()
-                .list(request.key().tenantId(), limit, offset)
-                .thenCompose(page -> catalog.tenants()
-                        .locales(page.items().stream().map(Tenant::id).toList())
+        return tenants.list(request.key().tenantId(), limit, offset)
+                .thenCompose(page -> tenants.locales(
+                                page.items().stream().map(Tenant::id).toList())
                         .thenApply(
                                 locales -> Responses.page(page.map(tenant -> json(tenant, locales)), limit, offset)));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return find(catalog, request).thenCompose(this::describe);
-    }
-
-    /** The tenant that the path names; fails with 404, also if the request's key does not see it. */
-    static CompletionStage<Tenant> find(Catalog catalog, ApiRequest request) {
-        return new Targets(catalog).tenant(request.asCaller(), request.path("tenant"));
+        return targets.tenant(request).thenCompose(this::describe);
     }
 
     private CompletionStage<HttpResponse> credentials(ApiRequest request) {
@@ -154,20 +150,20 @@ final class TenantRoutes {
                             + " of one database, which has a login that ends",
                     Map.of("lasting", false));
         }
-        return find(catalog, request)
-                .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
+        return targets.tenant(request)
+                .thenCompose(tenant -> tenants.credentials(tenant.id()))
                 .thenApply(found -> Responses.ok(json(request.key(), found.orElseThrow(Refused::noTenant))));
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
-        return find(catalog, request)
-                .thenCompose(tenant -> catalog.tenants().rotate(tenant.id()))
+        return targets.tenant(request)
+                .thenCompose(tenant -> tenants.rotate(tenant.id()))
                 .thenApply(found -> Responses.ok(json(request.key(), found.orElseThrow(Refused::noTenant))));
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
         DatabaseOperations.DeleteTenant deletion = new DatabaseOperations.DeleteTenant(
-                request.path("tenant"), request.flag("cascade"), request.flag(DeletedDatabases.PURGE));
+                request.path("tenant"), request.flag("cascade"), request.flag(PURGE));
         return operations.delete(request.asCaller(), deletion).thenApply(deleted -> {
             Map<String, Object> json = json(deleted.tenant());
             json.put("state", "deleting");
@@ -194,14 +190,14 @@ final class TenantRoutes {
         return json;
     }
 
-    /** A login that ends opens only one database, so a limited key gets none in place of the tenant's password. */
+    /** A temporary login opens only one database, so a limited key gets none in place of the tenant's password. */
     private Map<String, Object> json(ApiKey key, Credentials credentials) {
         // Whoever creates a tenant with a key without limits gets its password, also without can_create_db.
         if (key.isLimited() && !key.seesPasswords()) {
             return Map.of("pg_user", credentials.pgUser());
         }
         ConnectionLines lines = new ConnectionLines(
-                services.gatewayAddress().get(), credentials.pgUser(), credentials.password(), Optional.empty());
+                gatewayAddress.get(), credentials.pgUser(), credentials.password(), Optional.empty());
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("pg_user", credentials.pgUser());
         json.put("pg_password", credentials.password());

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Source;
@@ -21,25 +21,14 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Lists, adopts and deletes the timelines in the bucket that no database uses. */
-final class TimelineRoutes {
-
-    private static final String LISTING = "GET /v2/timelines/unknown";
+record TimelineRoutes(
+        Optional<UnknownTimelines> timelines,
+        Tenants tenants,
+        ApiSettings settings,
+        DatabaseOperations operations,
+        DatabaseAnswers answers) {
 
     private static final List<String> ADOPT = DatabaseSetting.fieldsAnd("tenant", "name");
-
-    private final Catalog catalog;
-    private final Optional<UnknownTimelines> timelines;
-    private final DatabaseRoutes databases;
-    private final ApiSettings settings;
-    private final DatabaseOperations operations;
-
-    TimelineRoutes(ApiServices services, ApiSettings settings, DatabaseOperations operations) {
-        this.settings = settings;
-        this.operations = operations;
-        this.catalog = services.catalog();
-        this.timelines = services.unknownTimelines();
-        this.databases = new DatabaseRoutes(services, settings, operations);
-    }
 
     List<Route> routes() {
         return List.of(
@@ -52,16 +41,6 @@ final class TimelineRoutes {
                 Route.delete("/v2/timelines/{timeline}", this::delete)
                         .accountWide()
                         .needs(Permission.CAN_DELETE));
-    }
-
-    static ApiError error(UnknownTimelines.Refused refused) {
-        String message = String.valueOf(refused.getMessage());
-        ApiError error = switch (refused.kind()) {
-            case NOT_FOUND -> ApiError.notFound(message);
-            case CONFLICT -> ApiError.conflict(message);
-            case UNAVAILABLE -> ApiError.unavailable(message);
-        };
-        return error.mentioning(LISTING);
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -88,12 +67,11 @@ final class TimelineRoutes {
                                 false)))
                 .thenCompose(wanted -> operations
                         .create(request.asCaller(), wanted)
-                        .thenCompose(created -> databases.answer(request.key(), wanted, created)));
+                        .thenCompose(created -> answers.created(request.key(), wanted, created)));
     }
 
     private CompletionStage<Tenant> tenant(String name) {
-        return catalog.tenants()
-                .find(name)
+        return tenants.find(name)
                 .thenApply(found -> found.orElseThrow(
                         () -> ApiError.notFound("the tenant \"" + name + "\" does not exist: create it first")));
     }
@@ -117,7 +95,7 @@ final class TimelineRoutes {
             throw ApiError.badField(
                             "timeline",
                             "a timeline's id has 32 hexadecimal digits: GET /v2/timelines/unknown lists the ids")
-                    .mentioning(LISTING);
+                    .mentioning(UnknownTimelines.LISTING);
         }
     }
 

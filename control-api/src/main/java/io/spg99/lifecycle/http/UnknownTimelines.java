@@ -14,6 +14,9 @@ import java.util.concurrent.CompletionStage;
  */
 public interface UnknownTimelines {
 
+    /** Messages name this route, which lists the timelines. */
+    String LISTING = "GET /v2/timelines/unknown";
+
     /** Returns the first ones in the order of their ids, and the number of all. */
     CompletionStage<Page<Timeline>> list();
 

@@ -1,10 +1,11 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Account;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.AccountRow;
 import io.spg99.lifecycle.catalog.Plan;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.catalog.UsageRows;
 import io.spg99.lifecycle.catalog.UsageRows.OfDatabase;
 import io.spg99.lifecycle.operation.Rights;
@@ -23,8 +24,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** What was used, and how much the plan allows. */
-record UsageRoutes(Catalog catalog) {
+/** Shows what was used and how much the plan allows, and changes the plan. */
+record UsageRoutes(UsageRows rows, AccountRow accountRow, Tenants tenants) {
 
     /** Also bounds the days in one answer. */
     private static final Duration LONGEST = Duration.ofDays(400);
@@ -43,7 +44,7 @@ record UsageRoutes(Catalog catalog) {
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        Instant from = request.time("from").orElseGet(catalog.usage()::month).truncatedTo(ChronoUnit.HOURS);
+        Instant from = request.time("from").orElseGet(rows::month).truncatedTo(ChronoUnit.HOURS);
         Instant to = request.time("to").orElseGet(ClusterClock::now);
         Instant end = to.truncatedTo(ChronoUnit.HOURS).equals(to)
                 ? to
@@ -54,9 +55,9 @@ record UsageRoutes(Catalog catalog) {
         }
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
         return tenantId(request)
-                .thenCompose(tenantId -> catalog.usage().read(tenantId, from, end))
+                .thenCompose(tenantId -> rows.read(tenantId, from, end))
                 .thenCombine(
-                        catalog.account().read(),
+                        accountRow.read(),
                         (usage, account) -> Responses.ok(json(usage, from, end, limit, plan(request, account))));
     }
 
@@ -69,8 +70,7 @@ record UsageRoutes(Catalog catalog) {
         if (name.get().contains("\0")) {
             throw noTenant();
         }
-        return catalog.tenants()
-                .find(name.get())
+        return tenants.find(name.get())
                 .thenApply(found -> Optional.of(
                         found.map(Tenant::id).filter(request.key()::sees).orElseThrow(UsageRoutes::noTenant)));
     }
@@ -168,9 +168,6 @@ record UsageRoutes(Catalog catalog) {
                 request.asCaller(), "this API key cannot change the plan: use an API key with scope global");
         List<String> plans = Arrays.stream(Plan.values()).map(Plan::word).toList();
         Plan plan = request.body().word("plan", Plan::parse, plans).orElseThrow(() -> JsonBody.missing("plan"));
-        return catalog.usage()
-                .choose(plan)
-                .thenCompose(done -> catalog.account().read())
-                .thenApply(AccountRoutes::answer);
+        return rows.choose(plan).thenCompose(done -> accountRow.read()).thenApply(AccountRoutes::answer);
     }
 }

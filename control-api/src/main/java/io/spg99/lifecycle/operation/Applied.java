@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.operation;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Loss;
@@ -26,10 +26,10 @@ public record Applied(DatabaseView view, Optional<Begun> begun, Optional<Operati
     public record Begun(String id, List<Loss> losses) {}
 
     /** Writes what an actor has accepted to the catalog, so that the caller's next request sees it. Fails for a refusal. */
-    public static CompletionStage<Applied> of(Catalog catalog, DatabaseReply reply) {
+    public static CompletionStage<Applied> of(DatabaseRows databases, DatabaseReply reply) {
         return switch (reply) {
             case DatabaseReply.Accepted accepted ->
-                catalog.databases()
+                databases
                         .project(accepted)
                         .thenApply(done -> new Applied(
                                 accepted.view(),

@@ -113,7 +113,7 @@ public record OperationServices(
     }
 
     CompletionStage<Applied> applied(DatabaseReply reply) {
-        return Applied.of(catalog, reply);
+        return Applied.of(catalog.databases(), reply);
     }
 
     long waitMillis() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AccessSettingsTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
     private static final String TENANT = "/v2/tenants/acme";
 

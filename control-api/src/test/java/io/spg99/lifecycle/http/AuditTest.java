@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 class AuditTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
     private static final String ALL = "'permissions':['can_create_tenant','can_create_db','can_scale','can_delete']";
@@ -205,15 +205,7 @@ class AuditTest {
     void givenSecretsInEveryPlaceOfEveryRoute_thenEachRouteIsRecordedAndNoSecretIs() {
         String app = database("secrets");
         List<Route> routes = Stream.concat(
-                        HttpApi.routes(
-                                SERVICES,
-                                TestApi.SETTINGS,
-                                SqlRoutes.with(API.kit().system(), SERVICES),
-                                API.kit().system().settings().config())
-                                .stream(),
-                        new ConsoleRoutes(
-                                        SERVICES, API.kit().system().settings().config())
-                                .routes().stream())
+                        API.wiring(SERVICES).describedRoutes().stream(), API.wiring(SERVICES).consoleRoutes().stream())
                 .filter(AuditRecorder::isRecorded)
                 .toList();
         routes.forEach(AuditTest::plantEverywhere);
@@ -265,7 +257,7 @@ class AuditTest {
      * Gateway here, so the routes that run SQL get a key that they refuse. {@code AuditIT} lets them run.
      */
     private static void plantEverywhere(Route route) {
-        boolean runsSql = route.isRaw() || route.pattern().startsWith(ScheduledJobRoutes.JOBS);
+        boolean runsSql = route.isRaw() || route.pattern().startsWith(ApiPaths.JOBS);
         TestApi caller = key("{'name':'planter','scope':'global'" + (runsSql ? "" : "," + ALL) + "}");
         Map<String, String> existing = Map.of("tenant", "secrets", "database", "app");
         Pattern part = Pattern.compile("\\{(\\w+)}");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class BranchesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
     private static final AtomicInteger TENANTS = new AtomicInteger();

@@ -37,7 +37,7 @@ class ClientsTest {
     private static final ClientOrigin WEB = new ClientOrigin("web", "10.0.0.7", "shop");
     private static final ClientOrigin CRON = new ClientOrigin("web", "10.0.0.8", "cron");
 
-    private final ApiServices services = TestServices.with(KEY, TreeMap::new);
+    private final ControlApi services = TestServices.with(KEY, TreeMap::new);
     private final TestApi api = TestApi.serve(services, KEY);
     private String owner = "";
     private String shopId = "";
@@ -153,7 +153,8 @@ class ClientsTest {
                         null,
                         null,
                         null));
-        return new AwakeField(services.catalog(), new Gateways(api.kit().system(), nodes))
+        return new AwakeField(
+                        services.catalog().subscribers(), new Gateways(api.kit().system(), nodes))
                         .causes(Json.MAPPER.convertValue(json, DatabaseView.class), List.of())
                         .toCompletableFuture()
                         .join()

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 class DeletedDatabasesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final Catalog CATALOG = SERVICES.catalog();
     private static final FakeDatabases ACTORS = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);

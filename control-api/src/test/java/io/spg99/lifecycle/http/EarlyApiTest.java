@@ -71,14 +71,14 @@ class EarlyApiTest {
         assertEquals(403, join(used));
         String open = API.post("/v2/nodes/tokens", "{}").text("token");
 
-        ApiServices later = TestServices.with(KEY, TreeMap::new);
+        ControlApi later = TestServices.with(KEY, TreeMap::new);
         TOKENS.moveTo(later.catalog().nodeTokens()).toCompletableFuture().join();
         assertInstanceOf(Verdict.Used.class, check(later, used));
         assertInstanceOf(Verdict.Good.class, check(later, open));
         later.catalog().close();
     }
 
-    private static Verdict check(ApiServices services, String token) {
+    private static Verdict check(ControlApi services, String token) {
         return services.catalog()
                 .nodeTokens()
                 .check(token, Set.of("safekeeper"))
@@ -100,7 +100,7 @@ class EarlyApiTest {
     @Test
     void whenTheWholeApiFollows_thenNoRequestFails() throws Exception {
         TestApi early = serve();
-        ApiServices later = TestServices.with(KEY, TreeMap::new);
+        ControlApi later = TestServices.with(KEY, TreeMap::new);
         CompletableFuture<Set<Integer>> seen = CompletableFuture.supplyAsync(() -> {
             Set<Integer> statuses = new LinkedHashSet<>();
             while (!statuses.contains(200)) {
@@ -111,7 +111,7 @@ class EarlyApiTest {
         for (int i = 0; i < 20; i++) {
             assertEquals(503, early.get("/v2/tenants").status());
         }
-        HttpApi.follow(early.port(), early.kit().system(), TestApi.SETTINGS, later);
+        later.follow(early.port(), early.kit().system(), TestApi.SETTINGS);
         Set<Integer> statuses = seen.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertTrue(Set.of(503, 200).containsAll(statuses), statuses::toString);
         early.close();

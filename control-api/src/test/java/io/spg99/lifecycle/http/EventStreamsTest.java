@@ -30,7 +30,7 @@ class EventStreamsTest {
     private static final String ROOT = "spg99_bootstrap";
     private final AtomicReference<Duration> skipped = new AtomicReference<>(Duration.ZERO);
     private final InstantSource time = () -> Instant.now().plus(skipped.get());
-    private final ApiServices services = TestServices.with(ROOT, TreeMap::new, time.withZone(ZoneOffset.UTC));
+    private final ControlApi services = TestServices.with(ROOT, TreeMap::new, time.withZone(ZoneOffset.UTC));
     private final TestApi read = TestApi.serve(services, ROOT);
     private final TestApi other = TestApi.serve(services, ROOT);
 

@@ -24,7 +24,7 @@ class Format7SettingsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API =
             TestApi.serve(SERVICES, ROOT, ApiSettings.from(ConfigFactory.defaultReference(), "127.0.0.1", 0));
 

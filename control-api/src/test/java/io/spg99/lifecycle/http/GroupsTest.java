@@ -24,7 +24,7 @@ class GroupsTest {
     private static final String GROUPS = "/v2/safekeeper-groups";
 
     private final Map<SafekeeperGroup, GroupWatch.Seen> seen = new ConcurrentHashMap<>();
-    private final ApiServices services = TestServices.with(ROOT, new TwoGroups());
+    private final ControlApi services = TestServices.with(ROOT, new TwoGroups());
     private final TestApi api = TestApi.serve(services, ROOT);
     private int databases;
 

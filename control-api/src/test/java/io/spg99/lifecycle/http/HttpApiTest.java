@@ -60,7 +60,7 @@ class HttpApiTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
-    private static final ApiServices SERVICES = TestServices.with(KEY, new Health() {
+    private static final ControlApi SERVICES = TestServices.with(KEY, new Health() {
         @Override
         public SortedMap<String, RoleHealth> roles() {
             return HEALTH;
@@ -82,9 +82,8 @@ class HttpApiTest {
         }
     }
 
-    private static Server serve(ApiServices services, boolean actions) {
-        ApiPort port = HttpApi.start(
-                        KIT.system(), apiSettings("127.0.0.1", 0, actions, Duration.ofMinutes(5), HANG), services)
+    private static Server serve(ControlApi services, boolean actions) {
+        ApiPort port = services.start(KIT.system(), apiSettings("127.0.0.1", 0, actions, Duration.ofMinutes(5), HANG))
                 .toCompletableFuture()
                 .join();
         return new Server(
@@ -223,7 +222,8 @@ class HttpApiTest {
                 + " target_profile, candidate_profile,"
                 + " scale_state, freeze_new_checkouts, scale_failure_reason, idle_timeout, autoscale, min_profile,"
                 + " max_profile, last_error, storage_bytes, wal_lsn, snapshot_lsn";
-        JsonNode schema = Json.MAPPER.readTree(SystemRoutes.openApi()).at("/components/schemas/Database/properties");
+        JsonNode schema =
+                Json.MAPPER.readTree(OpenApi.DOCUMENT.toArray()).at("/components/schemas/Database/properties");
         for (String field : fields.split(", *", -1)) {
             assertTrue(described.json().has(field), field);
             assertTrue(schema.has(field), () -> field + " is not in openapi.json");
@@ -586,7 +586,7 @@ class HttpApiTest {
                 apiSettings("127.0.0.1", ENABLED.port(), true, Duration.ofMinutes(5), Duration.ofSeconds(1));
         CompletionException failed = assertThrows(
                 CompletionException.class,
-                () -> HttpApi.start(KIT.system(), settings, SERVICES)
+                () -> SERVICES.start(KIT.system(), settings)
                         .toCompletableFuture()
                         .join());
         BindException clear = assertInstanceOf(BindException.class, failed.getCause());

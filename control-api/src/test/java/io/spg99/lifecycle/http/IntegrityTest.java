@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class IntegrityTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
     private static final IntegrityRows ROWS = SERVICES.catalog().integrity();
     private static final Duration DAY = Duration.ofDays(1);

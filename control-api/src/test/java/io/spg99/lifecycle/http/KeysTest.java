@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class KeysTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
     @AfterAll
@@ -52,12 +52,7 @@ class KeysTest {
 
     /** But for the one that lets a key be used in a browser, which gives it no more than it has. */
     private static List<Route> routes() {
-        return HttpApi.routes(
-                        SERVICES,
-                        TestApi.SETTINGS,
-                        SqlRoutes.with(API.kit().system(), SERVICES),
-                        API.kit().system().settings().config())
-                .stream()
+        return API.wiring(SERVICES).describedRoutes().stream()
                 .filter(route -> route.access() != Route.Access.OPEN)
                 .filter(route -> !route.pattern().endsWith("/login-link"))
                 .toList();

@@ -20,7 +20,7 @@ class LimitFieldsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(
             SERVICES,
             ROOT,

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class LimitedKeysTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
     private static final String ALL =
@@ -73,12 +73,7 @@ class LimitedKeysTest {
     private static Set<String> difference(String more, String less) {
         ApiKey stronger = stored(more);
         ApiKey weaker = stored(less);
-        return HttpApi.routes(
-                        SERVICES,
-                        TestApi.SETTINGS,
-                        SqlRoutes.with(API.kit().system(), SERVICES),
-                        API.kit().system().settings().config())
-                .stream()
+        return API.wiring(SERVICES).describedRoutes().stream()
                 .filter(route -> admits(route, stronger) && !admits(route, weaker))
                 .map(route -> route.method().value() + " "
                         + route.pattern().replace("/v2/tenants/{tenant}/dbs/{database}/", ""))

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Secrets;
-import io.spg99.lifecycle.catalog.Sight;
 import io.spg99.lifecycle.model.CurrentLoad;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class LoadFieldsTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final FakeDatabases ACTORS = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
@@ -125,9 +124,8 @@ class LoadFieldsTest {
                 .toList();
         assertEquals(
                 rows.size(),
-                new LiveViews(SERVICES, Sight.VALUES)
-                        .of(rows).toCompletableFuture().join().stream()
-                                .filter(database -> database.load().isPresent())
-                                .count());
+                API.wiring(SERVICES).liveViews().of(rows).toCompletableFuture().join().stream()
+                        .filter(database -> database.load().isPresent())
+                        .count());
     }
 }

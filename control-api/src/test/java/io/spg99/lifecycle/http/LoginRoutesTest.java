@@ -24,7 +24,7 @@ class LoginRoutesTest {
     private static final String DATABASES = "/v2/tenants/acme/dbs";
     private static final String LOGINS = DATABASES + "/shop/logins";
 
-    private final ApiServices services = TestServices.with(KEY, TreeMap::new);
+    private final ControlApi services = TestServices.with(KEY, TreeMap::new);
     private final TestApi api = TestApi.serve(services, KEY);
 
     @BeforeAll

@@ -25,7 +25,7 @@ class LogsTest {
     private static final String KEY = "spg99_bootstrap";
     private static final Instant NOON = Instant.parse("2026-12-18T12:00:00Z");
 
-    private final ApiServices services = TestServices.with(KEY, TreeMap::new);
+    private final ControlApi services = TestServices.with(KEY, TreeMap::new);
     private final TestApi api = TestApi.serve(services, KEY);
 
     @BeforeAll

@@ -33,7 +33,7 @@ class MigrationPointTest {
     private static final String DBS = "/v2/tenants/acme/dbs/";
     private static final Instant POINT = FakeDatabases.EARLIEST.plusSeconds(60);
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
@@ -82,12 +82,9 @@ class MigrationPointTest {
     private static void assertRefused(Caller caller, NewDatabase.Contents contents) {
         Config config = ConfigFactory.parseString("spg99.lifecycle.request-timeout = 1ms")
                 .withFallback(API.kit().system().settings().config());
-        DatabaseOperations impatient = HttpApi.operations(
-                SERVICES,
-                ApiSettings.from(config, "127.0.0.1", 0),
-                SqlRoutes.with(API.kit().system(), SERVICES),
-                config,
-                "test");
+        DatabaseOperations impatient = new ApiWiring(
+                        API.kit().system(), ApiSettings.from(config, "127.0.0.1", 0), SERVICES)
+                .operations("test");
         NewDatabase request = new NewDatabase(new Target("acme", "copy"), Map.of(), Optional.empty(), contents, false);
 
         Refused refused =

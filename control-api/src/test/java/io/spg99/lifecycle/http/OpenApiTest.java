@@ -30,7 +30,7 @@ class OpenApiTest {
 
     private static JsonNode read() {
         try {
-            return Json.MAPPER.readTree(SystemRoutes.openApi());
+            return Json.MAPPER.readTree(OpenApi.DOCUMENT.toArray());
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
@@ -64,16 +64,14 @@ class OpenApiTest {
     void everyRouteIsDescribedAndNothingElse() {
         Map<String, String> served = new TreeMap<>();
         Map<String, String> described = new TreeMap<>();
-        ApiServices services = TestServices.with("spg99_key", TreeMap::new);
+        ControlApi services = TestServices.with("spg99_key", TreeMap::new);
         services.catalog().close();
         ActorTestKit kit = ActorTestKit.create();
-        SqlRoutes sql = SqlRoutes.with(kit.system(), services);
+        List<Route> routes = new ApiWiring(
+                        kit.system(), apiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG), services)
+                .describedRoutes();
         kit.shutdownTestKit();
-        for (Route route : HttpApi.routes(
-                services,
-                apiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG),
-                sql,
-                kit.system().settings().config())) {
+        for (Route route : routes) {
             Set<String> body = new TreeSet<>(route.body().orElse(List.of()));
             served.put(
                     route.method().value() + " " + route.pattern(),

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OperationRulesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
     private static final DatabaseOperations OPERATIONS = API.operations(SERVICES);
     private static final List<String> EXISTING = List.of("parent", "protected", "masked", "deleted");

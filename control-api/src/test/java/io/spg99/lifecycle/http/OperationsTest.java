@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class OperationsTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
     private static final Loss SLOT = new Loss("slot", "feed", "The slot is dropped.");
 

@@ -27,7 +27,7 @@ class PointScheduleSettingTest {
     private static final String DEFAULT = "daily=7,weekly=4";
     private static final String DBS = "/v2/tenants/acme/dbs";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(
             SERVICES,
             ROOT,

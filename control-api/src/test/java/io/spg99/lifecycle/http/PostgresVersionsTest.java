@@ -53,7 +53,7 @@ class PostgresVersionsTest {
     private static final String DBS = "/v2/tenants/acme/dbs/";
     private static final String CHECK_OF_A_BUILD = "'postgres_version':17,'postgres_build':'17-icu','check':true";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final FakeNodes NODES = (FakeNodes) SERVICES.nodes();
     private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT, withDefault("18"));

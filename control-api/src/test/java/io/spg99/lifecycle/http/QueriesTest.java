@@ -27,7 +27,7 @@ class QueriesTest {
 
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2020-03-01T00:00:00Z"));
     private final InstantSource time = now::get;
-    private final ApiServices services = TestServices.with(KEY, TreeMap::new, time.withZone(ZoneOffset.UTC));
+    private final ControlApi services = TestServices.with(KEY, TreeMap::new, time.withZone(ZoneOffset.UTC));
     private final TestApi api = TestApi.serve(services, KEY);
 
     @BeforeAll

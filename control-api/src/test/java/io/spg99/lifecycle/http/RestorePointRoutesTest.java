@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RestorePointRoutesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
     private static final String APP = "/v2/tenants/acme/dbs/app";
     private static final String POINTS = APP + "/restore-points";

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class SiblingApiTest {
 
     private final String root = new Secrets(new SecureRandom()).apiKey();
-    private final ApiServices services = TestServices.with(root, TreeMap::new);
+    private final ControlApi services = TestServices.with(root, TreeMap::new);
     private final TestApi api = TestApi.serve(services, root);
     private final JsonNode tenant =
             api.post("/v2/tenants", "{\"name\":\"acme\"}").json();
@@ -46,8 +46,11 @@ class SiblingApiTest {
 
     /** Each call acts as another control node, which knows nothing of earlier requests. */
     private SiblingAnswer answer(SiblingRequest request, boolean enabled, boolean repeated) {
-        SiblingApi shared = new SiblingApi(
-                api.operations(services), new CatalogRequestServices(api.kit().system(), services).statements());
+        OperationIds names = new OperationIds();
+        StatementLog log = new StatementLog(
+                new AuditRecorder(api.kit().system(), services.catalog().audit(), services.meters(), names),
+                new OperationLog(services.catalog().events(), names));
+        SiblingApi shared = new SiblingApi(api.operations(services), log);
         return new SiblingStatements(new SiblingContext(services.catalog(), shared, enabled))
                 .answer(request, repeated)
                 .toCompletableFuture()

@@ -70,7 +70,7 @@ class SignInTest {
               jobs { issuer = "%1$s", audience = "%3$s" }
             }
             """.formatted(PROVIDER.issuer(), TestProvider.CLIENT, TestProvider.AUDIENCE);
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new, CLOCK.withZone(ZoneOffset.UTC));
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new, CLOCK.withZone(ZoneOffset.UTC));
     private static final TestApi API = serve("");
     private static final TestApi OTHER_NODE = serve("");
 
@@ -850,7 +850,7 @@ class SignInTest {
 
     @Test
     void givenNoProvider_whenAGrantIsAskedFor_thenItIsRefused() {
-        ApiServices services = TestServices.with(ROOT, TreeMap::new);
+        ControlApi services = TestServices.with(ROOT, TreeMap::new);
         try (TestApi node = TestApi.serve(services, ROOT)) {
             assertEquals(
                     "{\"providers\":[]}", node.get("/v2/sign-ins/providers").body());

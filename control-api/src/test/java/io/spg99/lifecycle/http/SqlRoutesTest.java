@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class SqlRoutesTest {
 
     private static final String KEY = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(KEY, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(KEY, TreeMap::new);
     private static final String PAGE = "https://app.example.com";
     private static final TestApi API = TestApi.serve(
             SERVICES, KEY, TestApi.SETTINGS, AllowedOrigins.SETTING + " = [\"https://App.example.com:443/\"]");

@@ -44,32 +44,31 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
         }
     }
 
-    static TestApi serve(ApiServices services, String key) {
+    static TestApi serve(ControlApi services, String key) {
         return serve(services, key, SETTINGS);
     }
 
-    static TestApi serve(ApiServices services, String key, ApiSettings settings) {
+    static TestApi serve(ControlApi services, String key, ApiSettings settings) {
         return serve(services, key, settings, "");
     }
 
     /** @param config HOCON that overrides the defaults */
-    static TestApi serve(ApiServices services, String key, ApiSettings settings, String config) {
+    static TestApi serve(ControlApi services, String key, ApiSettings settings, String config) {
         ActorTestKit kit = ActorTestKit.create(
                 ConfigFactory.parseString(config).withFallback(ActorTestKit.applicationTestConfig()));
-        ApiPort port = HttpApi.start(kit.system(), settings, services)
-                .toCompletableFuture()
-                .join();
+        ApiPort port =
+                services.start(kit.system(), settings).toCompletableFuture().join();
         return new TestApi(kit, port, HttpClient.newHttpClient(), key);
     }
 
     /** Returns the operations as another control node has them. */
-    DatabaseOperations operations(ApiServices services) {
-        return HttpApi.operations(
-                services,
-                SETTINGS,
-                SqlRoutes.with(kit.system(), services),
-                kit.system().settings().config(),
-                "test");
+    DatabaseOperations operations(ControlApi services) {
+        return wiring(services).operations("test");
+    }
+
+    /** Returns the parts of the API as another control node has them. */
+    ApiWiring wiring(ControlApi services) {
+        return new ApiWiring(kit.system(), SETTINGS, services);
     }
 
     /** The same API with another key. */

@@ -39,12 +39,12 @@ final class TestServices {
     private TestServices() {}
 
     /** @param key the one API key */
-    static ApiServices with(String key, Health health) {
+    static ControlApi with(String key, Health health) {
         return with(key, health, Clock.systemUTC());
     }
 
     /** @param clock the catalog's, by which keys and sessions expire */
-    static ApiServices with(String key, Health health, Clock clock) {
+    static ControlApi with(String key, Health health, Clock clock) {
         try {
             Catalog catalog = Catalog.open(
                     catalogSettings(
@@ -62,7 +62,7 @@ final class TestServices {
                     clock);
             catalog.apiKeys().ensure("bootstrap", key).toCompletableFuture().join();
             FakeDatabases databases = new FakeDatabases();
-            return new ApiServices(
+            return new ControlApi(
                     catalog,
                     databases,
                     new Secrets(RANDOM),

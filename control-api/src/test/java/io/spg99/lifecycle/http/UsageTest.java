@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class UsageTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
 
     private final MeterBook book = new MeterBook(SERVICES.catalog().metrics(), Clock.systemUTC());

@@ -40,7 +40,7 @@ final class NodeList implements ClusterNodes {
 
     private final ActorSystem<?> system;
     private final int gatewayPort;
-    private final ActorRef<NodeRegistry.Message> registry;
+    private final ActorRef<ReplicatedRegistry.Message<NodeRecords>> registry;
     private final Optional<Revocations> revocations;
     private volatile NodeTable table;
 
@@ -171,7 +171,7 @@ final class NodeList implements ClusterNodes {
     }
 
     private CompletionStage<Outcome> record(String name, Change change) {
-        return AskPattern.<NodeRegistry.Message, Outcome>ask(
+        return AskPattern.<ReplicatedRegistry.Message<NodeRecords>, Outcome>ask(
                 registry, replyTo -> new NodeRegistry.Request(name, change, replyTo), CHANGE_LIMIT, system.scheduler());
     }
 

@@ -6,10 +6,8 @@ import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
-import io.spg99.storage.message.MessageAssembler;
 import io.spg99.storage.message.MessagePart;
 import io.spg99.storage.thread.Repetition;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -26,10 +24,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
@@ -38,52 +33,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's copy of the {@link NodeRecords} equal to the other copies, and drains this node when they say so.
- * It runs on every node. The records are not in the catalog, because they are needed when the catalog is away, and
- * before a drained node could start the system database.
+ * The subject of the {@link ReplicatedRegistry} that holds the {@link NodeRecords}. It follows the members, and drains
+ * this node when the records say so. It runs on every node. The records are not in the catalog, because they are needed
+ * when the catalog is away, and before a drained node could start the system database.
  *
  * <pre>
  * on                          does
  * a member has changed        a control node records that, and sends its copy to a member that is new
  * a tick                      reports to the control nodes, rarely if nothing has changed; a control node corrects
  *                             entries that stay wrong
- * a report with a digest      answers with its copy if that differs
- * another node's copy         merges it, and answers with the result if the sender lacks something
- * an operator's request       sends the changed copy to all members, and answers when it is stored
+ * another node's report       notes that node's load, and passes its digest to the registry
+ * an operator's request       publishes the change unless it has an obstacle, and answers when it is stored
  * </pre>
  */
-final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
+final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
 
     /** The actor has this name on every node. */
     static final String NAME = "node-registry";
 
-    /** The logger whose lines also go to standard error. */
+    /** The lines of this logger also go to standard error. */
     static final String MEMBERSHIP_LOG = "membership";
 
     private static final Logger MEMBERSHIP = LoggerFactory.getLogger(MEMBERSHIP_LOG);
 
-    private static final Duration TICK = Duration.ofSeconds(1);
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.class);
 
-    /** The nodes in one message. */
+    /** One message carries at most this many nodes. */
     private static final int MOST_ENTRIES = 100;
 
-    sealed interface Message {}
+    private static final ReplicatedRegistry.Rules<NodeRecords> RULES = new ReplicatedRegistry.Rules<>(
+            NodeRecords::merge,
+            parts -> NodeRecords.of(parts.stream().flatMap(part -> part.nodes().entrySet().stream())),
+            NodeRecords::digest);
+
+    sealed interface Message extends ReplicatedRegistry.SubjectMessage<NodeRecords> {}
 
     record Request(String name, ClusterNodes.Change change, ActorRef<Outcome> replyTo) implements Message {}
 
-    record Report(long uid, Load load, int digest, ActorRef<Message> from) implements Message, NodeMessage {}
+    record Report(long uid, Load load, int digest, ActorRef<ReplicatedRegistry.Message<NodeRecords>> from)
+            implements Message, NodeMessage {}
 
-    record Copy(NodeRecords records, ActorRef<Message> from, MessagePart part) implements Message, NodeMessage {}
+    record Copy(NodeRecords records, ActorRef<ReplicatedRegistry.Message<NodeRecords>> from, MessagePart part)
+            implements ReplicatedRegistry.Copy<NodeRecords>, NodeMessage {
+
+        @Override
+        public Optional<ActorRef<ReplicatedRegistry.Message<NodeRecords>>> sender() {
+            return Optional.of(from);
+        }
+    }
 
     private record MemberChanged(ClusterEvent.MemberEvent event) implements Message {}
 
     private record ReachabilityChanged(ClusterEvent.ReachabilityEvent event) implements Message {}
-
-    private record Stored(Optional<Throwable> failure) implements Message {}
-
-    private enum Tick implements Message {
-        INSTANCE
-    }
 
     /**
      * @param drain     begins or ends the drain of this node
@@ -107,42 +108,35 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     private final Ports ports;
     private final Cluster cluster;
     private final SeenMember self;
-    private final StoredCopy<NodeRecords> file;
+    private final ReplicatedRegistry<NodeRecords> registry;
+    private final ActorContext<ReplicatedRegistry.Message<NodeRecords>> context;
 
-    /** By uid. */
+    /** The key of this map and of the next is the member's UID. */
     private final Map<Long, SeenMember> members = new HashMap<>();
 
     private final Map<Long, Load> loads = new HashMap<>();
 
     private final Repetition repetition = new Repetition();
-    private final MessageAssembler<NodeRecords> copies = new MessageAssembler<>();
 
-    private NodeRecords records;
-
-    /** The last report to the control nodes; empty if one of them may lack it. */
+    /** The last report to the control nodes. It is empty if one of them may lack it. */
     private Optional<Report> reported = Optional.empty();
 
     /** The entries that contradicted the members at the last tick. */
     private Set<String> contradicting = Set.of();
 
     /** @param stored what this node's file contains */
-    static Behavior<Message> create(NodeRecords stored, Ports ports) {
-        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(Tick.INSTANCE, TICK);
-            return new NodeRegistry(context, stored, ports);
-        }));
+    static Behavior<ReplicatedRegistry.Message<NodeRecords>> create(NodeRecords stored, Ports ports) {
+        StoredCopy<NodeRecords> file = new StoredCopy<>(
+                stored,
+                ports.store(),
+                failure -> LOG.warn("cannot store the list of nodes, will retry: {}", failure.toString()));
+        return ReplicatedRegistry.create(RULES, file, registry -> new NodeRegistry(registry, ports));
     }
 
-    private NodeRegistry(ActorContext<Message> context, NodeRecords stored, Ports ports) {
-        super(context);
-        context.setLoggerName(NodeRegistry.class);
+    private NodeRegistry(ReplicatedRegistry<NodeRecords> registry, Ports ports) {
+        this.registry = registry;
+        this.context = registry.context();
         this.ports = ports;
-        this.records = stored;
-        this.file = new StoredCopy<>(
-                stored,
-                next -> context.pipeToSelf(
-                        ports.store().apply(next), (done, failure) -> new Stored(Optional.ofNullable(failure))),
-                failure -> context.getLog().warn("cannot store the list of nodes, will retry: {}", failure.toString()));
         this.cluster = Cluster.get(context.getSystem());
         this.self = SeenMember.of(cluster.selfMember(), true, now()).joining();
         cluster.subscriptions()
@@ -153,26 +147,33 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 .tell(Subscribe.create(
                         context.messageAdapter(ClusterEvent.ReachabilityEvent.class, ReachabilityChanged::new),
                         ClusterEvent.ReachabilityEvent.class));
+        // A failure may have come between a change of the records and its effect on this node.
+        ports.drain().accept(records().drained(self.name()));
         ports.publish().accept(table());
     }
 
     @Override
-    public Receive<Message> createReceive() {
-        return newReceiveBuilder().onMessage(Message.class, this::onMessage).build();
+    public List<ActorRef<ReplicatedRegistry.Message<NodeRecords>>> peers() {
+        return peerMembers().map(this::registryOf).toList();
     }
 
-    private Behavior<Message> onMessage(Message message) {
-        switch (message) {
+    @Override
+    public List<Copy> split(NodeRecords records) {
+        return MessagePart.split(
+                List.copyOf(records.nodes().entrySet()),
+                MOST_ENTRIES,
+                (entries, part) -> new Copy(NodeRecords.of(entries.stream()), context.getSelf(), part));
+    }
+
+    @Override
+    public void onMessage(ReplicatedRegistry.SubjectMessage<NodeRecords> message) {
+        switch ((Message) message) {
             case MemberChanged changed -> onMember(changed.event());
             case ReachabilityChanged changed -> onReachability(changed.event());
-            case Tick tick -> onTick();
             case Report report -> onReport(report);
-            case Copy copy -> onCopy(copy);
             case Request request -> onRequest(request);
-            case Stored done -> file.onWritten(done.failure(), records);
         }
         ports.publish().accept(table());
-        return this;
     }
 
     private void onMember(ClusterEvent.MemberEvent event) {
@@ -190,10 +191,10 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
             loads.remove(member.uid());
         }
         if (self.facts().has(Role.CONTROL)) {
-            use(records.seen(member, now()));
+            registry.use(records().seen(member, now()));
             // A node that was drained while it was off must know that before it is up.
             if (before == null && member.stage().running() && isPeer(member)) {
-                sendCopy(registryOf(member));
+                registry.sendCopy(List.of(registryOf(member)));
             }
         }
         reported = Optional.empty();
@@ -235,35 +236,24 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     }
 
     /** Another node may see a change a moment earlier, so an entry is wrong only if it contradicts at two ticks. */
-    private void onTick() {
+    @Override
+    public void onTick() {
         if (self.facts().has(Role.CONTROL) && isUp()) {
             Set<String> earlier = contradicting;
-            contradicting = records.contradicting(members.values());
+            contradicting = records().contradicting(members.values());
             contradicting.stream()
                     .filter(earlier::contains)
-                    .forEach(name -> use(records.corrected(name, members.values(), now())));
+                    .forEach(name -> registry.use(records().corrected(name, members.values(), now())));
         }
-        file.store(records);
         report(repetition.onTick());
+        ports.publish().accept(table());
     }
 
     private void onReport(Report report) {
         if (members.containsKey(report.uid())) {
             loads.put(report.uid(), report.load());
         }
-        if (report.digest() != records.digest()) {
-            sendCopy(report.from());
-        }
-    }
-
-    private void onCopy(Copy copy) {
-        copies.add(copy.part(), copy.records()).ifPresent(parts -> {
-            NodeRecords theirs = NodeRecords.of(parts.stream().flatMap(part -> part.nodes().entrySet().stream()));
-            use(records.merge(theirs));
-            if (!records.equals(theirs)) {
-                sendCopy(copy.from());
-            }
-        });
+        registry.answerDigest(report.digest(), report.from());
     }
 
     private void onRequest(Request request) {
@@ -274,18 +264,16 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
             request.replyTo().tell(obstacle.get());
             return;
         }
-        getContext().getLog().info("an operator changes a node: node={} change={}", name, request.change());
-        use(
+        LOG.info("an operator changes a node: node={} change={}", name, request.change());
+        registry.publish(
                 switch (request.change()) {
-                    case DRAIN -> records.withDrained(name, true, now());
-                    case UNDRAIN -> records.withDrained(name, false, now());
-                    case REMOVE -> records.removed(name, now());
+                    case DRAIN -> records().withDrained(name, true, now());
+                    case UNDRAIN -> records().withDrained(name, false, now());
+                    case REMOVE -> records().removed(name, now());
                 });
-        peers().forEach(member -> sendCopy(registryOf(member)));
         ClusterNode node = table().node(name).or(() -> before.node(name)).orElseThrow();
-        file.afterNextWrite(
+        registry.whenStored(
                 stored -> request.replyTo().tell(stored ? new ClusterNodes.Changed(node, List.of()) : notStored()));
-        file.store(records);
     }
 
     private Outcome notStored() {
@@ -293,21 +281,20 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 + "\" cannot store it: check the disk of its data directory");
     }
 
-    private void use(NodeRecords next) {
-        boolean drained = next.drained(self.name());
-        boolean drainChanges = drained != records.drained(self.name());
-        records = next;
-        if (drainChanges) {
-            getContext().getLog().info(drained ? "this node is drained" : "this node is no longer drained");
+    @Override
+    public void onChange(NodeRecords before) {
+        boolean drained = records().drained(self.name());
+        if (drained != before.drained(self.name())) {
+            LOG.info(drained ? "this node is drained" : "this node is no longer drained");
             ports.drain().accept(drained);
             report(false);
         }
-        file.store(records);
+        ports.publish().accept(table());
     }
 
     /** @param repeat whether a report is sent that says nothing new */
     private void report(boolean repeat) {
-        DrainCheck.Result drain = records.drained(self.name()) ? ports.check().get() : DrainCheck.Result.PROCEEDING;
+        DrainCheck.Result drain = records().drained(self.name()) ? ports.check().get() : DrainCheck.Result.PROCEEDING;
         Load last = loads.get(self.uid());
         long drainedSince = 0;
         if (drain.finished()) {
@@ -322,28 +309,19 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 memory.map(MemoryLedger::room).orElse(null),
                 memory.map(MemoryLedger::refusals).orElse(0L));
         loads.put(self.uid(), load);
-        Report report =
-                new Report(self.uid(), load, records.digest(), getContext().getSelf());
+        Report report = new Report(self.uid(), load, registry.digest(), context.getSelf());
         if (!reported.equals(Optional.of(report))) {
             reported = Optional.of(report);
             repetition.onChange();
         } else if (!repeat) {
             return;
         }
-        peers().filter(member -> member.facts().has(Role.CONTROL))
+        peerMembers()
+                .filter(member -> member.facts().has(Role.CONTROL))
                 .forEach(member -> registryOf(member).tell(report));
     }
 
-    private void sendCopy(ActorRef<Message> to) {
-        MessagePart.split(
-                        List.copyOf(records.nodes().entrySet()),
-                        MOST_ENTRIES,
-                        (entries, part) -> new Copy(
-                                NodeRecords.of(entries.stream()), getContext().getSelf(), part))
-                .forEach(to::tell);
-    }
-
-    private Stream<SeenMember> peers() {
+    private Stream<SeenMember> peerMembers() {
         return members.values().stream().filter(this::isPeer);
     }
 
@@ -353,9 +331,9 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 && member.facts().drainable();
     }
 
-    private ActorRef<Message> registryOf(SeenMember member) {
-        String system = getContext().getSystem().name();
-        return ActorRefResolver.get(getContext().getSystem())
+    private ActorRef<ReplicatedRegistry.Message<NodeRecords>> registryOf(SeenMember member) {
+        String system = context.getSystem().name();
+        return ActorRefResolver.get(context.getSystem())
                 .resolveActorRef("pekko://" + system + "@" + member.facts().address() + "/system/" + NAME);
     }
 
@@ -366,7 +344,11 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
 
     private NodeTable table() {
         boolean joined = members.containsKey(self.uid());
-        return new NodeTable(records, joined ? List.copyOf(members.values()) : List.of(self), loads, joined);
+        return new NodeTable(records(), joined ? List.copyOf(members.values()) : List.of(self), loads, joined);
+    }
+
+    private NodeRecords records() {
+        return registry.records();
     }
 
     private long now() {

@@ -2,7 +2,7 @@ package io.spg99.cluster.node;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
-import io.spg99.cluster.node.CertificateRegistry.Updated;
+import io.spg99.cluster.node.ReplicatedRegistry.Updated;
 import io.spg99.cluster.pki.CertificateRecords;
 import io.spg99.cluster.pki.CertificateRecordsFile;
 import io.spg99.cluster.pki.PlatformPki;
@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -56,7 +57,7 @@ final class Revocations {
     }
 
     private final ActorSystem<?> system;
-    private final ActorRef<CertificateRegistry.Message> registry;
+    private final ActorRef<ReplicatedRegistry.Message<CertificateRecords>> registry;
     private volatile List<RevokedCertificate> copied = List.of();
 
     /** Returns empty on {@code dev}, whose processes share one directory of certificates. */
@@ -127,13 +128,13 @@ final class Revocations {
     /** @param issued PEM, by the name of the identity */
     CompletionStage<?> joined(String node, Map<String, String> issued) {
         List<X509Certificate> certificates = revocable(issued);
-        return update((records, now) -> records.joined(node, certificates, now));
+        return update(records -> records.joined(node, certificates, ClusterClock.CLOCK.millis()));
     }
 
     /** Completes with false if the node was removed; it must not get these certificates then. */
     CompletionStage<Boolean> renewed(String node, Map<String, String> issued) {
         List<X509Certificate> certificates = revocable(issued);
-        return update((records, now) -> records.renewed(node, certificates, now))
+        return update(records -> records.renewed(node, certificates, ClusterClock.CLOCK.millis()))
                 .thenApply(done -> certificates.stream().noneMatch(done.after().revoked()::contains));
     }
 
@@ -142,7 +143,7 @@ final class Revocations {
     }
 
     private CompletionStage<CertificateRecords> records() {
-        return AskPattern.ask(registry, CertificateRegistry.Read::new, UPDATE_LIMIT, system.scheduler());
+        return AskPattern.ask(registry, ReplicatedRegistry.Read::new, UPDATE_LIMIT, system.scheduler());
     }
 
     /** Gives the catalog the revoked certificates, unless it has got the same ones before. Blocks. */
@@ -162,15 +163,16 @@ final class Revocations {
     /** Revokes every certificate that the node has got until now. The other nodes follow within seconds. */
     CompletionStage<Result> revoke(String node) {
         LOG.info("revoking the certificates of a node: node={}", node);
-        return update((records, now) -> records.removed(node, now)).thenApply(done -> {
-            if (!done.stored()) {
-                return Result.NOT_STORED;
-            }
-            // Revoked ones count too, because a removal is repeated if it fails after this step.
-            boolean known = done.before().certificates().values().stream()
-                    .anyMatch(held -> held.node().equals(node));
-            return known ? Result.REVOKED : Result.NONE_KNOWN;
-        });
+        return update(records -> records.removed(node, ClusterClock.CLOCK.millis()))
+                .thenApply(done -> {
+                    if (!done.stored()) {
+                        return Result.NOT_STORED;
+                    }
+                    // Revoked ones count too, because a removal is repeated if it fails after this step.
+                    boolean known = done.before().certificates().values().stream()
+                            .anyMatch(held -> held.node().equals(node));
+                    return known ? Result.REVOKED : Result.NONE_KNOWN;
+                });
     }
 
     private static List<X509Certificate> revocable(Map<String, String> issued) {
@@ -189,8 +191,11 @@ final class Revocations {
         }
     }
 
-    private CompletionStage<Updated> update(CertificateRegistry.Change change) {
-        return AskPattern.<CertificateRegistry.Message, Updated>ask(
-                registry, replyTo -> new CertificateRegistry.Update(change, replyTo), UPDATE_LIMIT, system.scheduler());
+    private CompletionStage<Updated<CertificateRecords>> update(UnaryOperator<CertificateRecords> change) {
+        return AskPattern.ask(
+                registry,
+                replyTo -> new ReplicatedRegistry.Update<>(change, replyTo),
+                UPDATE_LIMIT,
+                system.scheduler());
     }
 }

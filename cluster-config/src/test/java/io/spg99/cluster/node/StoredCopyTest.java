@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class StoredCopyTest {
@@ -16,20 +17,30 @@ class StoredCopyTest {
     private final List<String> writes = new ArrayList<>();
     private final List<Throwable> warnings = new ArrayList<>();
     private final List<Boolean> answers = new ArrayList<>();
-    private final StoredCopy<String> copy = new StoredCopy<>("a", writes::add, warnings::add);
+    private final StoredCopy<String> copy = new StoredCopy<>("a", this::beginWrite, warnings::add);
+    private CompletableFuture<?> running = new CompletableFuture<>();
+
+    private CompletableFuture<?> beginWrite(String records) {
+        writes.add(records);
+        running = new CompletableFuture<>();
+        return running;
+    }
+
+    private void endWrite(Optional<Throwable> failure) {
+        failure.ifPresentOrElse(running::completeExceptionally, () -> running.complete(null));
+    }
 
     @Test
     void changesDuringAWriteShareTheNextOne_andAreAnsweredAfterIt() {
         copy.store("b");
         for (String change : List.of("c", "d")) {
-            copy.afterNextWrite(answers::add);
-            copy.store(change);
+            copy.store(change, answers::add);
         }
         assertEquals(List.of("b"), writes);
 
-        copy.onWritten(WRITTEN, "d");
+        endWrite(WRITTEN);
         assertEquals(List.of(), answers);
-        copy.onWritten(WRITTEN, "d");
+        endWrite(WRITTEN);
 
         assertEquals(List.of("b", "d"), writes);
         assertEquals(List.of(true, true), answers);
@@ -40,9 +51,8 @@ class StoredCopyTest {
         copy.store("a");
         assertEquals(List.of(), writes);
 
-        copy.afterNextWrite(answers::add);
-        copy.store("a");
-        copy.onWritten(WRITTEN, "a");
+        copy.store("a", answers::add);
+        endWrite(WRITTEN);
 
         assertEquals(List.of("a"), writes);
         assertEquals(List.of(true), answers);
@@ -50,13 +60,12 @@ class StoredCopyTest {
 
     @Test
     void aFailedWriteIsAnswered_andRepeatedOnlyWhenAsked() {
-        copy.afterNextWrite(answers::add);
-        copy.store("b");
-        copy.onWritten(diskFull, "b");
+        copy.store("b", answers::add);
+        endWrite(diskFull);
         assertEquals(List.of("b"), writes);
 
         copy.store("b");
-        copy.onWritten(WRITTEN, "b");
+        endWrite(WRITTEN);
 
         assertEquals(List.of("b", "b"), writes);
         assertEquals(List.of(false), answers);
@@ -66,9 +75,8 @@ class StoredCopyTest {
     void failuresInARowCauseOneWarning() {
         int change = 0;
         for (Optional<Throwable> outcome : List.of(diskFull, diskFull, WRITTEN, diskFull)) {
-            String records = "change " + change++;
-            copy.store(records);
-            copy.onWritten(outcome, records);
+            copy.store("change " + change++);
+            endWrite(outcome);
         }
         assertEquals(2, warnings.size());
     }

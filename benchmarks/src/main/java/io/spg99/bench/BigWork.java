@@ -168,7 +168,7 @@ final class BigWork {
         ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), before.id()))
                 .orElseThrow()
                 .destroyForcibly();
-        Duration took = CrashBench.heal(dev, COMMIT.formatted(CrashBench.laterGeneration(before.generation())));
+        Duration took = Healing.heal(dev, COMMIT.formatted(Healing.laterGeneration(before.generation())));
         print("crash at the end of a load", base.toNanos() / 1e9, took.toNanos() / 1e9, "s");
         printLag(before);
         scan(ours);

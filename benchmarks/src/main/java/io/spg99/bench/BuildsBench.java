@@ -68,12 +68,14 @@ final class BuildsBench extends Benchmark {
                 rounds < 1 || wakes < 1 || scale < 1 || clients < 1,
                 "--rounds, --wakes, --scale and --clients must be at least 1");
         refuseIf(seconds < 0 || warmUp < 0 || pauseMillis < 0, "--seconds, --warm-up and --pause must not be negative");
-        refuseIf(baseline.isPresent() && !IdleBench.hasJars(baseline.get()), "--baseline needs a directory with jars");
+        refuseIf(
+                baseline.isPresent() && !BaselineBuild.hasJars(baseline.get()),
+                "--baseline needs a directory with jars");
     }
 
     @Override
     void measure(Path directory) throws Exception {
-        try (DevProcess own = startOwn(directory.resolve("own"), baseline);
+        try (DevProcess own = BaselineBuild.startOwn(directory.resolve("own"), baseline);
                 DevProcess other = startOther(directory.resolve("other"))) {
             List<Side> sides = List.of(Side.of(own), Side.of(other));
             for (int round = 0; round < rounds; round++) {
@@ -93,14 +95,9 @@ final class BuildsBench extends Benchmark {
         }
     }
 
-    /** Starts this build under the same conditions as the baseline, if there is one. */
-    static DevProcess startOwn(Path data, Optional<Path> baseline) throws IOException {
-        return baseline.isPresent() ? DevProcess.startLikeOtherBuild(data) : DevProcess.start(data);
-    }
-
     private DevProcess startOther(Path data) throws IOException {
         return baseline.isPresent()
-                ? DevProcess.startOtherBuild(IdleNodes.classPath(baseline.get()), data)
+                ? DevProcess.startOtherBuild(BaselineBuild.classPath(baseline.get()), data)
                 : DevProcess.start(data);
     }
 

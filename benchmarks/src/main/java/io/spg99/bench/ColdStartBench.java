@@ -1,7 +1,6 @@
 package io.spg99.bench;
 
 import io.spg99.lifecycle.catalog.Queries;
-import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.EncryptedBucket;
 import io.spg99.tests.process.LocalPostgres;
@@ -12,13 +11,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -34,8 +30,6 @@ import picocli.CommandLine.Option;
 final class ColdStartBench extends Benchmark {
 
     private static final String QUERY = "SELECT count(*) FROM small";
-    private static final Pattern PHASE =
-            Pattern.compile("(?m)^spg99_cold_start_seconds_(sum|count)\\{[^}]*phase=\"([^\"]+)\"[^}]*} (\\S+)$");
 
     /** Megabytes in one transaction. */
     private static final int FILL_STEP = 64;
@@ -120,7 +114,7 @@ final class ColdStartBench extends Benchmark {
         Map<String, double[]> before = Map.of();
         for (int round = -warmUp; round < rounds; round++) {
             if (round == 0) {
-                before = phases(dev.api());
+                before = WakePhases.read(dev.api());
             }
             System.out.printf("round %3d", round);
             for (Sleeper database : databases) {
@@ -148,7 +142,7 @@ final class ColdStartBench extends Benchmark {
             }
             System.out.printf("  local %7.1f ms%s%n", start.toNanos() / 1e6, round < 0 ? "  (warm-up)" : "");
         }
-        report(databases, fromDirectory, before, phases(dev.api()));
+        report(databases, fromDirectory, before, WakePhases.read(dev.api()));
     }
 
     private void createSharedRoles(DevProcess dev) throws SQLException {
@@ -255,28 +249,7 @@ final class ColdStartBench extends Benchmark {
                     databases.getLast().wakes.medianMillis()
                             / databases.getFirst().wakes.medianMillis());
         }
-        printPhases(before, after);
-    }
-
-    static void printPhases(Map<String, double[]> before, Map<String, double[]> after) {
-        System.out.printf("%nwhere our time goes, mean ms (phases overlap; see docs/internals/read-through.md)%n");
-        after.forEach((phase, now) -> {
-            double[] then = before.getOrDefault(phase, new double[2]);
-            if (now[1] > then[1]) {
-                System.out.printf("  %-14s %8.1f%n", phase, (now[0] - then[0]) / (now[1] - then[1]) * 1e3);
-            }
-        });
-    }
-
-    /** Sum of seconds and count by phase, as the metrics have them. */
-    static Map<String, double[]> phases(ApiClient api) {
-        Map<String, double[]> phases = new LinkedHashMap<>();
-        Matcher line = PHASE.matcher(api.text("/metrics"));
-        while (line.find()) {
-            double[] sums = phases.computeIfAbsent(line.group(2), phase -> new double[2]);
-            sums[line.group(1).equals("sum") ? 0 : 1] = Double.parseDouble(line.group(3));
-        }
-        return phases;
+        WakePhases.print(before, after);
     }
 
     private static void fill(Connection connection, int megabytes) throws SQLException {

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
@@ -99,8 +98,9 @@ final class CommitBench extends Benchmark {
                 DevProcess withKeys =
                         DevProcess.start(directory.resolve("encrypted"), EncryptedBucket.environment(directory));
                 Connection withKeysAwake = awake(withKeys)) {
-            List<PgBench> peers =
-                    List.of(new PgBench(PLAIN, gateway(plain)), new PgBench(ENCRYPTED, gateway(withKeys)));
+            List<PgBench> peers = List.of(
+                    new PgBench(PLAIN, BenchLogins.gateway(plain)),
+                    new PgBench(ENCRYPTED, BenchLogins.gateway(withKeys)));
             for (PgBench peer : peers) {
                 System.out.println("filling: " + peer.name());
                 peer.fill(scale);
@@ -134,10 +134,10 @@ final class CommitBench extends Benchmark {
                     .gatewayServer(List.of(LOOPBACK)));
             startWithStandbys(primary, directory, servers);
             List<PgBench> peers = List.of(
-                    new PgBench("spg99, through the Gateway", gateway(dev)),
+                    new PgBench("spg99, through the Gateway", BenchLogins.gateway(dev)),
                     new PgBench("spg99, straight to compute", compute(dev, awake)),
-                    new PgBench("stock, alone", local(alone)),
-                    new PgBench(SAME_DURABILITY, local(primary)),
+                    new PgBench("stock, alone", BenchLogins.local(alone)),
+                    new PgBench(SAME_DURABILITY, BenchLogins.local(primary)),
                     new PgBench(SAME_WITH_TLS, encrypted(primary)));
             for (PgBench peer : peers.subList(1, peers.size() - 1)) {
                 System.out.println("filling: " + peer.name());
@@ -202,25 +202,9 @@ final class CommitBench extends Benchmark {
     }
 
     private static Connection awake(DevProcess dev) throws SQLException {
-        connect(dev).close(); // there is a writer to scale
+        BenchLogins.session(dev).close(); // there is a writer to scale
         HandoffBench.scale(dev, PROFILE);
-        return connect(dev);
-    }
-
-    static Connection connect(DevProcess dev) throws SQLException {
-
-        return DriverManager.getConnection(
-                dev.jdbcUrl() + "&options=-c%20spg99.pool_mode=session", dev.user(), dev.password());
-    }
-
-    static Map<String, String> gateway(DevProcess dev) {
-        return Map.of(
-                "PGHOST", dev.get("gateway_host"),
-                "PGPORT", dev.get("gateway_port"),
-                "PGUSER", dev.user(),
-                "PGPASSWORD", dev.password(),
-                "PGDATABASE", dev.get("database"),
-                "PGSSLMODE", "require");
+        return BenchLogins.session(dev);
     }
 
     /** The compute's own socket, with the secret that only the platform can read. */
@@ -233,7 +217,7 @@ final class CommitBench extends Benchmark {
                 PostgresProcesses.workingDirectory(postmaster).resolve("postmaster.pid"));
         String port = file.get(3);
         String sockets = file.get(4);
-        Map<String, String> login = new HashMap<>(gateway(dev));
+        Map<String, String> login = new HashMap<>(BenchLogins.gateway(dev));
         login.put("PGHOST", sockets);
         login.put("PGPORT", port);
         login.put("PGPASSWORD", SocketSecret.of(Path.of(sockets, ".s.PGSQL." + port)));
@@ -241,13 +225,8 @@ final class CommitBench extends Benchmark {
         return login;
     }
 
-    static Map<String, String> local(LocalPostgres server) {
-        String socket = server.socketDirectory().toString();
-        return Map.of("PGHOST", socket, "PGPORT", "" + server.port(), "PGUSER", "local", "PGDATABASE", "postgres");
-    }
-
     static Map<String, String> encrypted(LocalPostgres server) {
-        Map<String, String> address = new HashMap<>(local(server));
+        Map<String, String> address = new HashMap<>(BenchLogins.local(server));
         address.put("PGHOST", LOOPBACK);
         address.put("PGSSLMODE", "require");
         return address;

@@ -1,6 +1,8 @@
 package io.spg99.bench;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.agent.Statements;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.sql.Connection;
@@ -89,5 +91,10 @@ final class CommonSteps {
             }
         }
         return results;
+    }
+
+    static TimelineId timeline(DevProcess dev) {
+        JsonNode database = dev.api().database(dev.get("tenant"), dev.get("database"));
+        return new TimelineId(database.path("timeline_id").asText());
     }
 }

@@ -29,8 +29,6 @@ import picocli.CommandLine.Option;
         description = "Time from the crash of a busy writer to the first new commit through the Gateway.")
 final class CrashBench extends Benchmark {
 
-    private static final Duration HEAL_LIMIT = Duration.ofMinutes(5);
-
     /** The speed limit of the median. A slower run is reported, and still exits with 0. */
     private static final Duration MEDIAN_LIMIT = Duration.ofSeconds(3);
 
@@ -84,9 +82,9 @@ final class CrashBench extends Benchmark {
             TimeUnit.SECONDS.sleep(seconds);
             DemoStatus before = DemoStatus.of(dev);
             int generation = before.generation();
-            Map<String, double[]> then = ColdStartBench.phases(dev.api());
+            Map<String, double[]> then = WakePhases.read(dev.api());
             ProcessHandle.of(victimPid(victim, dev, before)).orElseThrow().destroyForcibly();
-            Duration took = heal(dev, "INSERT INTO healed " + laterGeneration(generation));
+            Duration took = Healing.heal(dev, "INSERT INTO healed " + Healing.laterGeneration(generation));
             healed.add(took);
             System.out.printf(
                     "round %d: generation %d healed in %.0f ms, %.1f MB of WAL beyond the snapshot;%s%n",
@@ -94,8 +92,8 @@ final class CrashBench extends Benchmark {
                     generation,
                     took.toNanos() / 1e6,
                     before.snapshotLag() / (double) (1 << 20),
-                    phases(then, ColdStartBench.phases(dev.api())));
-            running.get(HEAL_LIMIT.toSeconds(), TimeUnit.SECONDS);
+                    phases(then, WakePhases.read(dev.api())));
+            running.get(Healing.LIMIT.toSeconds(), TimeUnit.SECONDS);
             FileTree.delete(logs);
         }
         System.out.printf(
@@ -126,17 +124,6 @@ final class CrashBench extends Benchmark {
             String[] words = String.valueOf(e.getMessage()).split("\n", 2);
             System.out.println("pgbench has lost its clients, as it should: " + words[0]);
         }
-    }
-
-    /** A query for the current generation, which fails unless that is later than {@code crashed}. */
-    static String laterGeneration(int crashed) {
-        return "SELECT generation / (generation > " + crashed + ")::int FROM spg99.status";
-    }
-
-    /** Repeats a statement until it commits, and returns how long that took. */
-    static Duration heal(DevProcess dev, String sql) throws InterruptedException {
-        return CommonSteps.untilCommitted(
-                System.nanoTime(), HEAL_LIMIT, () -> CommonSteps.executeAndClose(dev.connect(), sql));
     }
 
     private static String phases(Map<String, double[]> then, Map<String, double[]> now) {

@@ -129,7 +129,7 @@ final class GatewayBench extends Benchmark {
     /** @param scale pgbench's, of the tables that it gets */
     static void start(LocalPostgres server, Path pki, int scale) throws IOException {
         startEmpty(server, pki);
-        new PgBench("direct", CommitBench.local(server)).fill(scale);
+        new PgBench("direct", BenchLogins.local(server)).fill(scale);
     }
 
     /** The same without pgbench's tables. */

@@ -82,7 +82,7 @@ final class HandoffBench extends Benchmark {
     }
 
     private void measure(DevProcess dev, Path directory) throws Exception {
-        PgBench bench = new PgBench("spg99", CommitBench.gateway(dev));
+        PgBench bench = new PgBench("spg99", BenchLogins.gateway(dev));
         System.out.println("filling");
         bench.fill(scale);
         Path logs = Files.createDirectory(directory.resolve("logs"));
@@ -136,7 +136,7 @@ final class HandoffBench extends Benchmark {
         Instant from = Instant.now();
         dev.api().post(path(dev) + "/stop", "");
         CommonSteps.executeAndClose(
-                CommitBench.connect(dev), "UPDATE pgbench_branches SET bbalance = bbalance + 1 WHERE bid = 1");
+                BenchLogins.session(dev), "UPDATE pgbench_branches SET bbalance = bbalance + 1 WHERE bid = 1");
         return Duration.between(from, Instant.now());
     }
 

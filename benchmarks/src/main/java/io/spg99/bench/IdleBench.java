@@ -79,16 +79,8 @@ final class IdleBench extends Benchmark {
                 seconds < 1 || rate < 1 || settleSeconds < 0,
                 "--seconds and --rate must be at least 1, and --settle at least 0.");
         refuseIf(
-                baseline.isPresent() && !(rows.contains(Row.NODES) && hasJars(baseline.get())),
+                baseline.isPresent() && !(rows.contains(Row.NODES) && BaselineBuild.hasJars(baseline.get())),
                 "--baseline needs --rows nodes, and a directory with jars.");
-    }
-
-    static boolean hasJars(Path directory) {
-        try {
-            return !IdleNodes.classPath(directory).isEmpty();
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     @Override
@@ -103,7 +95,7 @@ final class IdleBench extends Benchmark {
 
     private void measureCluster(Path directory) throws Exception {
         Optional<String> other =
-                baseline.isPresent() ? Optional.of(IdleNodes.classPath(baseline.get())) : Optional.empty();
+                baseline.isPresent() ? Optional.of(BaselineBuild.classPath(baseline.get())) : Optional.empty();
         try (FarBucket bucket = FarBucket.start(directory.resolve("s3"));
                 LoopbackCluster cluster = LoopbackCluster.start(
                         directory.resolve("cluster"), bucket.settings(IdleNodes.PREFIX), Optional.empty())) {

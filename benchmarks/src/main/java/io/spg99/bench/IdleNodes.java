@@ -2,16 +2,12 @@ package io.spg99.bench;
 
 import io.spg99.tests.process.FarBucket;
 import io.spg99.tests.process.LoopbackCluster;
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Measures a cluster without databases, beside one of another build at the same time. */
 record IdleNodes(FarBucket bucket, int settleSeconds, int seconds) {
@@ -23,16 +19,6 @@ record IdleNodes(FarBucket bucket, int settleSeconds, int seconds) {
 
     /** @param prefix of its objects in the bucket */
     private record Side(String name, String prefix, LoopbackCluster cluster) {}
-
-    /** Returns the class path of all jars in a directory; it is empty if there are none. */
-    static String classPath(Path jars) throws IOException {
-        try (Stream<Path> files = Files.list(jars.toAbsolutePath())) {
-            return files.map(Path::toString)
-                    .filter(name -> name.endsWith(".jar"))
-                    .sorted()
-                    .collect(Collectors.joining(File.pathSeparator));
-        }
-    }
 
     /** @param baseline the class path of the other build */
     void measure(LoopbackCluster ours, Optional<String> baseline, Path directory) throws Exception {

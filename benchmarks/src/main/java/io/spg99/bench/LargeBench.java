@@ -3,7 +3,6 @@ package io.spg99.bench;
 import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.object.LocalObjectStore;
-import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.snapshot.GeneratedRelation;
 import io.spg99.storage.snapshot.Manifest;
@@ -15,9 +14,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -34,8 +30,6 @@ final class LargeBench extends Benchmark {
 
     /** No relation of the small database has this file number. */
     private static final int GENERATED = 2_000_000_000;
-
-    private static final Pattern HEAP = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
 
     @Option(names = "--gigabytes", description = "Size of the generated relation (default: ${DEFAULT-VALUE}).")
     private int gigabytes = 1024;
@@ -84,8 +78,8 @@ final class LargeBench extends Benchmark {
         }
         wake(small);
         wake(large);
-        double smallHeap = liveHeapMegabytes(small);
-        double largeHeap = liveHeapMegabytes(large);
+        double smallHeap = LiveHeap.megabytes(small);
+        double largeHeap = LiveHeap.megabytes(large);
         System.out.printf("%-32s %10s %10s %7s%n", "", "10 MB", gigabytes + " GB", "ratio");
         print("wake to a row, median, ms", smallWakes.medianMillis(), largeWakes.medianMillis());
         print("wake to a row, p90, ms", smallWakes.percentileMillis(90), largeWakes.percentileMillis(90));
@@ -126,18 +120,6 @@ final class LargeBench extends Benchmark {
     }
 
     private static SnapshotStore store(DevProcess dev) throws IOException {
-        return new SnapshotStore(new LocalObjectStore(dev.data().resolve("objects")), StorageBench.timeline(dev));
-    }
-
-    /** The whole platform's, after a full garbage collection. */
-    static double liveHeapMegabytes(DevProcess dev) throws IOException {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        String histogram = Programs.run(
-                List.of(jcmd, Long.toString(dev.process().pid()), "GC.class_histogram"), Map.of(), "", LIMIT);
-        Matcher total = HEAP.matcher(histogram);
-        if (!total.find()) {
-            throw new IOException("jcmd printed no total of the heap");
-        }
-        return Long.parseLong(total.group(1)) / (double) (1 << 20);
+        return new SnapshotStore(new LocalObjectStore(dev.data().resolve("objects")), CommonSteps.timeline(dev));
     }
 }

@@ -50,7 +50,7 @@ final class LoginsBench extends Benchmark {
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"))) {
             String path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
             new PlatformParent(dev, dev.get("database"), 0).change("{\"autoscale\": false}");
-            PgBench tenant = new PgBench("tenant", CommitBench.gateway(dev));
+            PgBench tenant = new PgBench("tenant", BenchLogins.gateway(dev));
             tenant.fill(1);
             List<JsonNode> compared = List.of(create(dev, path, "owner", "1d"), create(dev, path, "read", "1d"));
             List<PgBench> sides = List.of(tenant, pgbench(dev, compared.get(0)), pgbench(dev, compared.get(1)));
@@ -67,13 +67,13 @@ final class LoginsBench extends Benchmark {
         try (Connection catalog = SystemConnection.open(dev.data())) {
             useAndExpire(dev, path, catalog, logins / WARM_UP_SHARE);
             long rows = Queries.one(catalog, ROWS, Queries.NUMBER);
-            double heap = LargeBench.liveHeapMegabytes(dev);
+            double heap = LiveHeap.megabytes(dev);
             Samples creations = useAndExpire(dev, path, catalog, logins);
             System.out.printf("%nCreating a login takes %.1f ms (median).%n%n", creations.medianMillis());
             System.out.printf("%-28s %8s %8s%n", logins + " logins", "before", "after");
             System.out.printf(
                     "%-28s %8d %8d%n", "logins in the catalog", rows, Queries.one(catalog, ROWS, Queries.NUMBER));
-            System.out.printf("%-28s %8.1f %8.1f%n", "live heap, MB", heap, LargeBench.liveHeapMegabytes(dev));
+            System.out.printf("%-28s %8.1f %8.1f%n", "live heap, MB", heap, LiveHeap.megabytes(dev));
         }
     }
 
@@ -110,7 +110,7 @@ final class LoginsBench extends Benchmark {
     }
 
     private static PgBench pgbench(DevProcess dev, JsonNode login) {
-        Map<String, String> variables = new HashMap<>(CommitBench.gateway(dev));
+        Map<String, String> variables = new HashMap<>(BenchLogins.gateway(dev));
         variables.put("PGUSER", login.get("user").asText());
         variables.put("PGPASSWORD", login.get("password").asText());
         return new PgBench(login.get("sql").asText(), variables);

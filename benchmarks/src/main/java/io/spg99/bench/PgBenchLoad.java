@@ -27,7 +27,7 @@ final class PgBenchLoad {
 
     /** Fills the demo database, and returns a pgbench that reaches it through the Gateway. */
     PgBench fill(String name, DevProcess dev) throws IOException {
-        PgBench bench = new PgBench(name, CommitBench.gateway(dev));
+        PgBench bench = new PgBench(name, BenchLogins.gateway(dev));
         bench.fill(scale);
         return bench;
     }

@@ -60,7 +60,7 @@ final class PlatformParent implements Parent {
     }
 
     PgBench pgbench() {
-        Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
+        Map<String, String> login = new HashMap<>(BenchLogins.gateway(dev));
         login.put("PGDATABASE", name);
         return new PgBench(name, login);
     }

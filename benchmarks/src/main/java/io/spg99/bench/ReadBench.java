@@ -67,7 +67,7 @@ final class ReadBench extends Benchmark {
         try (LocalPostgres stock = LocalPostgres.create(directory.resolve("stock"))) {
             stock.set("shared_buffers", "32MB");
             stock.start();
-            new PgBench("stock", CommitBench.local(stock)).fill(scale);
+            new PgBench("stock", BenchLogins.local(stock)).fill(scale);
             stock.stop();
             try (Cache cache = new Cache(stock, library, directory.resolve("scan"))) {
                 scan(stock, cache);
@@ -187,8 +187,8 @@ final class ReadBench extends Benchmark {
     }
 
     private void selectOnly(LocalPostgres stock, LocalPostgres through) throws IOException {
-        PgBench local = new PgBench("stock", CommitBench.local(stock));
-        PgBench cached = new PgBench("read-through, all local", CommitBench.local(through));
+        PgBench local = new PgBench("stock", BenchLogins.local(stock));
+        PgBench cached = new PgBench("read-through, all local", BenchLogins.local(through));
         double[] ratios = new double[rounds];
         for (int round = 0; round <= rounds; round++) {
             List<String> options = List.of("--select-only", "--protocol=prepared");

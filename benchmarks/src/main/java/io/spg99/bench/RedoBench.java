@@ -114,7 +114,7 @@ final class RedoBench extends Benchmark {
 
     private double run(PgBench bench, DevProcess dev) throws Exception {
         // A connection that stays keeps the database awake between the runs.
-        try (Connection awake = CommitBench.connect(dev)) {
+        try (Connection awake = BenchLogins.session(dev)) {
             Statements.execute(awake, "SELECT 1");
             return bench.run(load.clients(), Duration.ofSeconds(seconds), List.of("--protocol=simple"))
                     .tps();

@@ -56,7 +56,7 @@ final class RemoteDatabase implements AutoCloseable {
     }
 
     PgBench pgbench() {
-        return new PgBench(dev.data().getFileName().toString(), CommitBench.gateway(dev));
+        return new PgBench(dev.data().getFileName().toString(), BenchLogins.gateway(dev));
     }
 
     Connection connect() throws SQLException {

@@ -137,9 +137,9 @@ final class RemoteWork {
         long postmaster = PostgresProcesses.postmaster(database.dev().data(), before.id());
         long began = System.nanoTime();
         ProcessHandle.of(postmaster).orElseThrow().destroyForcibly();
-        CrashBench.heal(
+        Healing.heal(
                 database.dev(),
-                "UPDATE pgbench_branches SET bbalance = (" + CrashBench.laterGeneration(before.generation())
+                "UPDATE pgbench_branches SET bbalance = (" + Healing.laterGeneration(before.generation())
                         + ") WHERE bid = 1");
         return timed(database, began, began);
     }

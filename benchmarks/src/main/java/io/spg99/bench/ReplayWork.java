@@ -303,7 +303,7 @@ final class ReplayWork {
         DemoStatus before = DemoStatus.of(dev);
         ProcessHandle postmaster = ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), before.id()))
                 .orElseThrow();
-        String firstRow = FIRST_ROW.formatted(CrashBench.laterGeneration(before.generation()));
+        String firstRow = FIRST_ROW.formatted(Healing.laterGeneration(before.generation()));
         Duration took = phase(row + " on " + OURS, () -> {
             long began = System.nanoTime();
             postmaster.destroyForcibly();

@@ -51,7 +51,7 @@ final class RolesBench extends Benchmark {
     void measure(Path directory) throws Exception {
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"))) {
             new PlatformParent(dev, dev.get("database"), 0).change("{\"autoscale\": false}");
-            PgBench owner = new PgBench("owner", CommitBench.gateway(dev));
+            PgBench owner = new PgBench("owner", BenchLogins.gateway(dev));
             owner.fill(scale);
             List<PgBench> alone = Collections.nCopies(ROLES, owner);
             List<PgBench> roles = createRoles(dev);
@@ -71,7 +71,7 @@ final class RolesBench extends Benchmark {
                 String role = "bench_" + i;
                 statement.execute("CREATE USER %1$s PASSWORD '%2$s'; GRANT ALL ON ALL TABLES IN SCHEMA public TO %1$s"
                         .formatted(role, PASSWORD));
-                Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
+                Map<String, String> login = new HashMap<>(BenchLogins.gateway(dev));
                 login.put("PGUSER", role + "." + dev.user());
                 login.put("PGPASSWORD", PASSWORD);
                 roles.add(new PgBench(role, login));

@@ -64,7 +64,7 @@ final class SnapshotWatch implements AutoCloseable {
     SnapshotWatch(DevProcess dev, ObjectStore objects, boolean forcesCheckpoints) throws IOException, SQLException {
         this.dev = dev;
         this.objects = objects;
-        this.timeline = StorageBench.timeline(dev);
+        this.timeline = CommonSteps.timeline(dev);
         this.forcesCheckpoints = forcesCheckpoints;
         this.connection = dev.connect();
         this.time = new PageserverTime(dev, timeline);

@@ -1,6 +1,5 @@
 package io.spg99.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.github.luben.zstd.Zstd;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
@@ -135,11 +134,6 @@ final class StorageBench extends Benchmark {
                 megabytes, updates, ratio);
     }
 
-    static TimelineId timeline(DevProcess dev) {
-        JsonNode database = dev.api().database(dev.get("tenant"), dev.get("database"));
-        return new TimelineId(database.path("timeline_id").asText());
-    }
-
     /** Returns when only the newest snapshot is left, and perhaps the one before it as a spare. */
     private static void dropHistory(DevProcess dev) throws IOException, InterruptedException {
         String path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
@@ -149,7 +143,7 @@ final class StorageBench extends Benchmark {
             throw new IllegalStateException("the retention was not changed: status=" + status);
         }
         ObjectStore objects = new LocalObjectStore(dev.data().resolve("objects"));
-        String snapshots = "timelines/" + timeline(dev) + "/snapshots/";
+        String snapshots = "timelines/" + CommonSteps.timeline(dev) + "/snapshots/";
         long limit = System.nanoTime() + SNAPSHOT_LIMIT.toNanos();
         while (objects.list(snapshots).size() > 2) {
             if (System.nanoTime() > limit) {
@@ -160,7 +154,7 @@ final class StorageBench extends Benchmark {
     }
 
     private static double report(DevProcess dev, String when) throws IOException {
-        TimelineId timeline = timeline(dev);
+        TimelineId timeline = CommonSteps.timeline(dev);
         Path objects = dev.data().resolve("objects");
         ObjectStore held = new LocalObjectStore(objects);
         String prefix = "timelines/" + timeline + "/";

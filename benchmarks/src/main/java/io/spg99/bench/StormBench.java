@@ -115,7 +115,7 @@ final class StormBench extends Benchmark {
         Map<String, double[]> before = Map.of();
         for (int round = 0; round <= rounds; round++) {
             if (round == 1) {
-                before = ColdStartBench.phases(dev.api());
+                before = WakePhases.read(dev.api());
             }
             ProcessorTime.Group ours = ProcessorTime.all(dev);
             long used = -ProcessorTime.of(ours);
@@ -151,7 +151,7 @@ final class StormBench extends Benchmark {
         System.out.printf(
                 "%n%d databases at once, median of %d rounds: ratio of wakes to starts of stock servers %.2f%n",
                 databases, rounds, ratios.isEmpty() ? Double.NaN : Samples.median(ratios));
-        ColdStartBench.printPhases(before, ColdStartBench.phases(dev.api()));
+        WakePhases.print(before, WakePhases.read(dev.api()));
     }
 
     private static Storm wake(DevProcess dev, Fleet fleet, EventLoopGroup loops) throws Exception {

@@ -74,7 +74,7 @@ final class TemplateBench extends Benchmark {
                     database -> DriverManager.getConnection(
                             local.jdbcUrl().replace("/postgres?", "/" + database + "?"), "local", ""),
                     local.login());
-            Server platform = new Server("SPG99", dev::connect, CommitBench.gateway(dev));
+            Server platform = new Server("SPG99", dev::connect, BenchLogins.gateway(dev));
             for (String size : sizes) {
                 int accounts = PgBenchTables.accounts(PgBenchTables.megabytes(spec, size));
                 fill(stock, accounts);

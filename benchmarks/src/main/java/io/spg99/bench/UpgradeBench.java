@@ -110,7 +110,7 @@ final class UpgradeBench extends Benchmark {
 
     private void create(DevProcess dev, String name, PostgresMajor major, String size) throws Exception {
         post(dev, "", "{\"name\": \"%s\", \"postgres_version\": %s}".formatted(name, major));
-        Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
+        Map<String, String> login = new HashMap<>(BenchLogins.gateway(dev));
         login.put("PGDATABASE", name);
         fill(dev.connect(name), login, size);
         CommonSteps.sleep(dev, name, Parent.LIMIT);

@@ -74,9 +74,9 @@ final class UploadWork {
         ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), before.id()))
                 .orElseThrow()
                 .destroyForcibly();
-        Duration crash = CrashBench.heal(
+        Duration crash = Healing.heal(
                 dev,
-                "UPDATE pgbench_accounts SET abalance = (" + CrashBench.laterGeneration(before.generation())
+                "UPDATE pgbench_accounts SET abalance = (" + Healing.laterGeneration(before.generation())
                         + ") WHERE aid = 1");
         System.out.printf(
                 "%s: after the mean lag of %.0f MB, a branch took %d ms and a crash %d ms%n",
@@ -104,7 +104,7 @@ final class UploadWork {
     /** Lists the objects every second while the load runs, because tails of the WAL are soon replaced. */
     private Uploads watch(FutureTask<?> load) throws Exception {
         ObjectStore objects = LocalObjectStore.forReading(dev.data().resolve("objects"));
-        SnapshotStore store = new SnapshotStore(objects, StorageBench.timeline(dev));
+        SnapshotStore store = new SnapshotStore(objects, CommonSteps.timeline(dev));
         String prefix = "timelines/" + database.timeline() + "/";
         Lsn from = walEnd();
         Set<String> old = Set.copyOf(objects.list(prefix));

@@ -75,7 +75,9 @@ final class WritesBench extends Benchmark {
         refuseIf(seconds < 0, "--seconds must not be negative");
         refuseIf(!profile.matches("L[1-5]"), "--profile must be one of L1 to L5");
         refuseIf(loads.isEmpty(), "--only must name a load");
-        refuseIf(baseline.isPresent() && !IdleBench.hasJars(baseline.get()), "--baseline needs a directory with jars");
+        refuseIf(
+                baseline.isPresent() && !BaselineBuild.hasJars(baseline.get()),
+                "--baseline needs a directory with jars");
     }
 
     @Override
@@ -94,10 +96,10 @@ final class WritesBench extends Benchmark {
     private Map<String, Figures> measure(WriteRun run) throws Exception {
         Path data = run.directory().resolve("dev");
         Map<String, Figures> sides = new LinkedHashMap<>();
-        OfPlatform ours = onPlatform(run, OURS, BuildsBench.startOwn(data, baseline));
+        OfPlatform ours = onPlatform(run, OURS, BaselineBuild.startOwn(data, baseline));
         sides.put(OURS, ours.figures());
         if (baseline.isPresent()) {
-            DevProcess other = DevProcess.startOtherBuild(IdleNodes.classPath(baseline.get()), data);
+            DevProcess other = DevProcess.startOtherBuild(BaselineBuild.classPath(baseline.get()), data);
             sides.put(OTHER_BUILD, onPlatform(run, OTHER_BUILD, other).figures());
         }
         if (!noStock) {
@@ -121,7 +123,7 @@ final class WritesBench extends Benchmark {
             dev.api().stop(dev.get("tenant"), dev.get("database"));
             sharedBuffers = HeavyWork.sharedBuffers(database);
             figures = run.measure(new WriteRun.Side(
-                    new PgBench(name, CommitBench.gateway(dev)), database::connect, Optional.of(objects)));
+                    new PgBench(name, BenchLogins.gateway(dev)), database::connect, Optional.of(objects)));
         }
         long freed = thin(objects, timeline);
         FileTree.delete(dev.data());

@@ -79,10 +79,8 @@ final class SafekeeperSim {
     /** It stands where another one stood. */
     private final boolean successor;
 
-    /** Steps of the disk until the machine, or the process, dies; negative: never. */
-    private int stepsLeft = -1;
+    private final PlannedDeath death = new PlannedDeath();
 
-    private boolean powerCutNext;
     private boolean opening;
 
     private static TlsIdentity identity(String name) {
@@ -297,7 +295,7 @@ final class SafekeeperSim {
         scheduler.say(() -> id + (powerCut ? " loses power" : " is killed"));
         diedCutting |= establishing;
         establishing = false;
-        stepsLeft = -1;
+        death.cancel();
         instance = null;
         protocol = null;
         SimRef<SafekeeperCommand> door = ref;
@@ -315,18 +313,14 @@ final class SafekeeperSim {
 
     /** Dies soon, in the middle of something. */
     void dieAfter(int steps, boolean powerCut) {
-        stepsLeft = steps;
-        powerCutNext = powerCut;
+        death.plan(steps, powerCut);
     }
 
     private void diskStep() {
-        if (stepsLeft == 0) {
-            kill(powerCutNext);
+        if (death.step()) {
+            kill(death.cutsPower());
             world.restartLater(this);
             throw new Killed();
-        }
-        if (stepsLeft > 0) {
-            stepsLeft--;
         }
     }
 

@@ -164,7 +164,7 @@ final class ComputeRole {
     void hostDatabases(ShardedDatabases databases, Catalog catalog, MeterBook usage, Drain drain) {
         routine = catalog.metrics()::onlyBatchesSince;
         SharedRoles roles = storage.compute().orElseThrow().roles();
-        roles.use(new CatalogRoles(catalog, RoleListener.all(node.system())));
+        roles.use(new CatalogRoles(catalog.roles(), RoleListener.all(node.system())));
         node.spawn(RoleListener.create(roles), "role-listener", OnFailure.RESTART);
         node.repeat(
                 EndedLogins.INTERVAL,

@@ -172,11 +172,23 @@ public final class ControlRole {
         jobs.metric().register(node.resources().meters());
         jobs.keepRunning();
         node.spawn(PatchGate.create(), "patch-gate", OnFailure.RESTART);
-        node.spawn(GroupDrainer.create(catalog, databases, health.groups()), "group-drainer", OnFailure.RESTART);
+        node.spawn(
+                GroupDrainer.create(
+                        catalog.groups(),
+                        catalog.databases(),
+                        catalog.imports(),
+                        catalog.operations(),
+                        databases,
+                        health.groups()),
+                "group-drainer",
+                OnFailure.RESTART);
         SqlRunner sql = new SqlRunner(
                 system, SqlSettings.from(system.settings().config()), services.gatewayAddress(), services::currentCa);
-        SubscriptionProbe probe =
-                new SubscriptionProbe(catalog, sql, settings.secrets().apiMark());
+        SubscriptionProbe probe = new SubscriptionProbe(
+                catalog.tenants(),
+                catalog.allowedAddresses(),
+                sql,
+                settings.secrets().apiMark());
         node.spawn(
                 FollowWatch.create(new FollowWatch.Ports(catalog.imports(), probe, health::onStalledImports)),
                 "follow-watch",

@@ -3,8 +3,9 @@ package io.spg99.lifecycle.follow;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.util.NetUtil;
 import io.spg99.gateway.login.ApiMark;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -31,12 +32,14 @@ public final class SubscriptionProbe {
                 LEFT JOIN pg_catalog.pg_stat_subscription_stats e ON e.subid = s.oid
             WHERE subenabled HAVING count(*) > 0""", List.of(), 0, true), true, true);
 
-    private final Catalog catalog;
+    private final Tenants tenants;
+    private final AllowedAddressRows addresses;
     private final SqlRunner runner;
     private final ApiMark mark;
 
-    public SubscriptionProbe(Catalog catalog, SqlRunner runner, ApiMark mark) {
-        this.catalog = catalog;
+    public SubscriptionProbe(Tenants tenants, AllowedAddressRows addresses, SqlRunner runner, ApiMark mark) {
+        this.tenants = tenants;
+        this.addresses = addresses;
         this.runner = runner;
         this.mark = mark;
     }
@@ -59,9 +62,8 @@ public final class SubscriptionProbe {
 
     /** The platform's own look counts as coming from an address that the database allows. */
     private CompletionStage<SqlLogin> login(DatabaseSpec database) {
-        return catalog.tenants()
-                .credentials(database.tenantId())
-                .thenCombine(catalog.allowedAddresses().of(database.databaseId()), (owner, ranges) -> {
+        return tenants.credentials(database.tenantId())
+                .thenCombine(addresses.of(database.databaseId()), (owner, ranges) -> {
                     SqlLogin login = new SqlLogin(
                             owner.orElseThrow().pgUser(),
                             owner.orElseThrow().password(),

@@ -1,10 +1,11 @@
 package io.spg99.lifecycle.group;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.CatalogUnavailable;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.GroupRows;
+import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
@@ -89,30 +90,46 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
     /** Until this time, the catalog is read only if a further group reports. */
     private Instant idleUntil = Instant.MIN;
 
-    public static Behavior<Message> create(Catalog catalog, Histories histories, GroupWatch watch) {
-        return create(catalog, histories, watch, SteadyClock.CLOCK);
+    public static Behavior<Message> create(
+            GroupRows rows,
+            DatabaseRows databases,
+            ImportRows imports,
+            OperationRows operations,
+            Histories histories,
+            GroupWatch watch) {
+        return create(rows, databases, imports, operations, histories, watch, SteadyClock.CLOCK);
     }
 
-    static Behavior<Message> create(Catalog catalog, Histories histories, GroupWatch watch, InstantSource clock) {
-        return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new GroupDrainer(context, timers, catalog, histories, watch, clock)));
+    static Behavior<Message> create(
+            GroupRows rows,
+            DatabaseRows databases,
+            ImportRows imports,
+            OperationRows operations,
+            Histories histories,
+            GroupWatch watch,
+            InstantSource clock) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers ->
+                new GroupDrainer(context, timers, rows, databases, imports, operations, histories, watch, clock)));
     }
 
     private GroupDrainer(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
-            Catalog catalog,
+            GroupRows rows,
+            DatabaseRows databases,
+            ImportRows imports,
+            OperationRows operations,
             Histories histories,
             GroupWatch watch,
             InstantSource clock) {
         super(context);
         context.setLoggerName(GroupDrainer.class);
-        this.operations = catalog.operations();
-        this.outcomes = new MoveOutcomes(catalog);
-        this.rows = catalog.groups();
+        this.operations = operations;
+        this.outcomes = new MoveOutcomes(databases, operations);
+        this.rows = rows;
         this.watch = watch;
         this.placement = new Placement(rows, watch);
-        this.mover = new Mover(catalog, histories, watch);
+        this.mover = new Mover(databases, imports, histories, watch);
         this.timers = timers;
         this.clock = clock;
         context.getSelf().tell(Tick.INSTANCE);

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.group;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.LongOperation;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /** Waits for the end of a move. A slow move is answered while it runs, and only its record then has the outcome. */
-record MoveOutcomes(Catalog catalog) {
+record MoveOutcomes(DatabaseRows rows, OperationRows operations) {
 
     private static final Delay LOOK_AGAIN = Delay.of(Duration.ofSeconds(1));
     private static final Duration LIMIT = Duration.ofMinutes(30);
@@ -27,8 +27,7 @@ record MoveOutcomes(Catalog catalog) {
         }
         String id = accepted.operation().get().id();
         // The actor stores the record too, so a failure of this write does not matter.
-        return catalog.databases()
-                .project(accepted)
+        return rows.project(accepted)
                 .exceptionally(failure -> Done.getInstance())
                 .thenCompose(done -> LOOK_AGAIN.poll(() -> find(id), move -> state(move) != State.RUNNING, LIMIT))
                 .thenApply(move -> switch (state(move)) {
@@ -47,7 +46,7 @@ record MoveOutcomes(Catalog catalog) {
     }
 
     private CompletionStage<Optional<LongOperation>> find(String id) {
-        return catalog.operations().find(id).thenApply(row -> row.map(OperationRows.Row::operation));
+        return operations.find(id).thenApply(row -> row.map(OperationRows.Row::operation));
     }
 
     private static State state(Optional<LongOperation> move) {

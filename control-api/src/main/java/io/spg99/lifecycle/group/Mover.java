@@ -2,7 +2,8 @@ package io.spg99.lifecycle.group;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -17,12 +18,14 @@ import java.util.concurrent.CompletionStage;
 /** Asks a database to move to another Safekeeper group, unless the move would only disturb its clients. */
 public final class Mover {
 
-    private final Catalog catalog;
+    private final DatabaseRows rows;
+    private final ImportRows imports;
     private final Histories histories;
     private final GroupWatch watch;
 
-    public Mover(Catalog catalog, Histories histories, GroupWatch watch) {
-        this.catalog = catalog;
+    public Mover(DatabaseRows rows, ImportRows imports, Histories histories, GroupWatch watch) {
+        this.rows = rows;
+        this.imports = imports;
         this.histories = histories;
         this.watch = watch;
     }
@@ -34,11 +37,9 @@ public final class Mover {
         if (!watch.see(move.from()).hasQuorum()) {
             return unlessRefused(databaseId, move, List.of(new Fact.GroupDown(move.from())));
         }
-        return catalog.imports()
-                .of(databaseId)
+        return imports.of(databaseId)
                 .thenCompose(mark -> mark.isPresent()
-                        ? catalog.databases()
-                                .names(List.of(databaseId))
+                        ? rows.names(List.of(databaseId))
                                 .thenApply(names -> List.<Fact>of(
                                         new Fact.UnfinishedImport(names.getOrDefault(databaseId, databaseId))))
                         : archive(databaseId))

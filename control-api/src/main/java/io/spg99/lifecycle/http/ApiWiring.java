@@ -11,7 +11,6 @@ import io.spg99.lifecycle.operation.KeptLimit;
 import io.spg99.lifecycle.operation.OperationServices;
 import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.lifecycle.operation.Sources;
-import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.role.RoleListener;
 import io.spg99.lifecycle.signin.ProviderSettings;
 import io.spg99.lifecycle.sql.SqlRunner;
@@ -50,8 +49,8 @@ final class ApiWiring {
         this.settings = settings;
         this.node = node;
         this.catalog = node.catalog();
-        this.targets = new PathTargets(new Targets(catalog));
-        this.sources = new Sources(catalog, node.histories());
+        this.targets = new PathTargets(OperationServices.targets(catalog));
+        this.sources = OperationServices.sources(catalog, node.histories());
         this.gateways = new Gateways(system, node.nodes());
         this.groups = new Groups(catalog.groups(), node.health().groups());
         this.drains = new DrainRecords(catalog.operations(), node.nodes(), groups);
@@ -156,7 +155,8 @@ final class ApiWiring {
     }
 
     private List<Route> historyRoutes() {
-        TemporaryBranches branches = new TemporaryBranches(system, catalog, node.databases(), node.secrets());
+        TemporaryBranches branches = new TemporaryBranches(
+                system, catalog.databases(), catalog.allowedAddresses(), node.databases(), node.secrets());
         TableRestoreRoutes tables = new TableRestoreRoutes(
                 system,
                 targets,
@@ -185,7 +185,11 @@ final class ApiWiring {
     private List<Route> platformRoutes() {
         NodeRoutes nodes = new NodeRoutes(
                 catalog.nodeTokens(), node.admission(), node.secrets(), settings, node.nodes(), Optional.of(drains));
-        Mover mover = new Mover(catalog, node.histories(), node.health().groups());
+        Mover mover = new Mover(
+                catalog.databases(),
+                catalog.imports(),
+                node.histories(),
+                node.health().groups());
         return join(
                 nodes.routes(),
                 new GroupRoutes(targets, node.databases(), groups, placement(), mover, drains, answers).routes(),
@@ -213,22 +217,23 @@ final class ApiWiring {
     /** @param purpose what the user is shown as the reason of the sessions that the operations open */
     DatabaseOperations operations(String purpose) {
         ClusterNodes nodes = node.nodes();
-        return new DatabaseOperations(new OperationServices(
-                catalog,
-                node.databases(),
-                node.histories(),
-                node.secrets(),
-                placement(),
-                jobs(purpose),
-                RoleListener.all(system),
-                nodes::membersWithout,
-                () -> nodes.all().size() == 1,
-                settings::initialValue,
-                KeptLimit.from(config),
-                settings.requestTimeout(),
-                gateways,
-                new PostgresVersions(
-                        settings.defaultVersion(), nodes::builds, config.getStringList(LibraryNames.ALLOWED))));
+        return new OperationServices(
+                        catalog,
+                        node.databases(),
+                        node.histories(),
+                        node.secrets(),
+                        placement(),
+                        jobs(purpose),
+                        RoleListener.all(system),
+                        nodes::membersWithout,
+                        () -> nodes.all().size() == 1,
+                        settings::initialValue,
+                        KeptLimit.from(config),
+                        settings.requestTimeout(),
+                        gateways,
+                        new PostgresVersions(
+                                settings.defaultVersion(), nodes::builds, config.getStringList(LibraryNames.ALLOWED)))
+                .operations();
     }
 
     LiveViews liveViews() {

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Tenant;
-import io.spg99.lifecycle.operation.BranchKeyRules;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.lifecycle.operation.Targets;
@@ -38,6 +37,6 @@ record PathTargets(Targets targets) {
 
     /** Returns the database unless the request's key may not compare another one with it. */
     CompletionStage<Optional<DatabaseRow>> comparable(ApiRequest request, Optional<DatabaseRow> row) {
-        return BranchKeyRules.comparable(targets.catalog(), request.key(), row);
+        return targets.branchKeys().comparable(request.key(), row);
     }
 }

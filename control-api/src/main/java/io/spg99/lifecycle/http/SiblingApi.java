@@ -4,7 +4,6 @@ import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.operation.DatabaseOperations;
-import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingServer;
 import io.spg99.lifecycle.sibling.SiblingStatements;
 import io.spg99.lifecycle.sibling.TenantApi;
@@ -20,7 +19,11 @@ record SiblingApi(DatabaseOperations operations, StatementLog log) implements Te
     /** Answers the statements of all nodes until the actor system ends. */
     void serve(ActorSystem<?> system, Catalog catalog) {
         SiblingStatements statements = new SiblingStatements(
-                new SiblingContext(catalog, this, system.settings().config().getBoolean(SiblingContext.SETTING)));
+                catalog.siblings(),
+                catalog.roles(),
+                catalog.tenants(),
+                this,
+                system.settings().config().getBoolean(SiblingStatements.SETTING));
         Supervisor.of(system)
                 .spawn(SiblingServer.create(statements::answer), "siblings-" + UUID.randomUUID(), OnFailure.RESTART);
     }

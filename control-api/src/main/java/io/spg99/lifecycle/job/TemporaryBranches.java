@@ -1,9 +1,10 @@
 package io.spg99.lifecycle.job;
 
 import io.spg99.gateway.login.PoolMode;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
 import io.spg99.lifecycle.catalog.CatalogLimit;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
@@ -48,13 +49,20 @@ public final class TemporaryBranches {
     private static final int PREFIX_LENGTH = 40;
 
     private final ActorSystem<?> system;
-    private final Catalog catalog;
+    private final DatabaseRows rows;
+    private final AllowedAddressRows addresses;
     private final Databases databases;
     private final Secrets secrets;
 
-    public TemporaryBranches(ActorSystem<?> system, Catalog catalog, Databases databases, Secrets secrets) {
+    public TemporaryBranches(
+            ActorSystem<?> system,
+            DatabaseRows rows,
+            AllowedAddressRows addresses,
+            Databases databases,
+            Secrets secrets) {
         this.system = system;
-        this.catalog = catalog;
+        this.rows = rows;
+        this.addresses = addresses;
         this.databases = databases;
         this.secrets = secrets;
     }
@@ -110,7 +118,7 @@ public final class TemporaryBranches {
 
         /** Blocks until the branch accepts connections, or until the job is interrupted. */
         public void create() throws InterruptedException {
-            List<String> allowed = Jobs.await(catalog.allowedAddresses().of(parentId));
+            List<String> allowed = Jobs.await(addresses.of(parentId));
             DatabaseSpec expiring = spec.with(withNewExpiry());
             add(expiring, allowed);
             renewal = Optional.of(system.scheduler()
@@ -125,8 +133,7 @@ public final class TemporaryBranches {
         /** An interrupt does not end this wait, so that the deletion cannot overtake the new row. */
         private void add(DatabaseSpec expiring, List<String> allowed) {
             try {
-                catalog.databases()
-                        .add(expiring, allowed, Optional.empty())
+                rows.add(expiring, allowed, Optional.empty())
                         .toCompletableFuture()
                         .join();
             } catch (CompletionException e) {

@@ -1,8 +1,9 @@
 package io.spg99.lifecycle.operation;
 
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.KeyBranches;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
@@ -21,13 +22,11 @@ import org.apache.pekko.Done;
  * What a branch key may do in the operations that admit it, and what may be copied into its branches. Other keys pass the
  * checks, except for {@link #forReset}.
  */
-public final class BranchKeyRules {
+public record BranchKeyRules(KeyBranches keyBranches, AllowedAddressRows addresses) {
 
     /** These keys may use only these fields, and the settings whose declarations allow it. */
     private static final Set<String> FIELDS =
             Set.of("name", "start_immediately", "initial_scale", From.NAME, "expires_in", "sql", "challenge");
-
-    private BranchKeyRules() {}
 
     /** @param action completes "it cannot" */
     public static Refused refusal(ApiKey key, String action) {
@@ -52,7 +51,7 @@ public final class BranchKeyRules {
     }
 
     /** Returns the database if the key sees it. Fails with 403 for the key's parent. */
-    static CompletionStage<Optional<DatabaseRow>> visible(Catalog catalog, ApiKey key, Optional<DatabaseRow> row) {
+    CompletionStage<Optional<DatabaseRow>> visible(ApiKey key, Optional<DatabaseRow> row) {
         if (!key.isBranchKey() || row.isEmpty()) {
             return CompletableFuture.completedStage(row);
         }
@@ -60,18 +59,18 @@ public final class BranchKeyRules {
         if (key.hasParent(id)) {
             return CompletableFuture.failedStage(refusal(key, "read or change that database itself"));
         }
-        return catalog.keyBranches()
+        return keyBranches
                 .find(id)
                 .thenApply(
                         branch -> branch.filter(found -> found.belongsTo(key)).flatMap(own -> row));
     }
 
     /** Fails with 403 if the key's branch lacks the script that its parent requires now. */
-    static CompletionStage<Void> requireCurrent(Catalog catalog, ApiKey key, DatabaseRow row) {
+    CompletionStage<Void> requireCurrent(ApiKey key, DatabaseRow row) {
         if (!key.isBranchKey()) {
             return CompletableFuture.completedStage(null);
         }
-        return catalog.keyBranches().find(row.spec().databaseId()).thenAccept(branch -> {
+        return keyBranches.find(row.spec().databaseId()).thenAccept(branch -> {
             if (branch.orElseThrow(Refused::noDatabase).isOutdated()) {
                 throw Refused.forbidden(
                         "\"" + row.spec().name() + "\" was not prepared with the script that its parent now requires:"
@@ -82,16 +81,15 @@ public final class BranchKeyRules {
     }
 
     /** Returns the database if the key may read its schema. A script may remove secrets from the parent's schema. */
-    public static CompletionStage<Optional<DatabaseRow>> comparable(
-            Catalog catalog, ApiKey key, Optional<DatabaseRow> row) {
+    public CompletionStage<Optional<DatabaseRow>> comparable(ApiKey key, Optional<DatabaseRow> row) {
         Optional<String> parentId = row.map(found -> found.spec().databaseId()).filter(key::hasParent);
         if (parentId.isEmpty()) {
-            return visible(catalog, key, row)
+            return visible(key, row)
                     .thenCompose(seen -> seen.isEmpty()
                             ? CompletableFuture.completedStage(seen)
-                            : requireCurrent(catalog, key, seen.get()).thenApply(current -> seen));
+                            : requireCurrent(key, seen.get()).thenApply(current -> seen));
         }
-        return catalog.keyBranches().requiredScript(parentId.get()).thenApply(script -> {
+        return keyBranches.requiredScript(parentId.get()).thenApply(script -> {
             if (script.isPresent()) {
                 throw refusal(
                         key, "read that database's schema without the required script: compare with a new branch");
@@ -101,10 +99,9 @@ public final class BranchKeyRules {
     }
 
     /** Checks a request for a branch, and returns {@code from} with the required script, if there is one. */
-    static CompletionStage<From> forBranch(Catalog catalog, ApiKey key, DatabaseRow source, From from) {
+    CompletionStage<From> forBranch(ApiKey key, DatabaseRow source, From from) {
         return key.isBranchKey()
                 ? forKeysBranch(
-                        catalog,
                         Action.BRANCH,
                         Checks.ofKey(key),
                         "",
@@ -114,13 +111,12 @@ public final class BranchKeyRules {
                 : CompletableFuture.completedStage(from);
     }
 
-    /** The same for a reset. It binds every key, because the holder of the branch key can read the result. */
-    static CompletionStage<From> forReset(
-            Catalog catalog, ApiKey key, DatabaseRow target, DatabaseRow source, From from) {
+    /** Does the same for a reset. It binds every key, because the holder of the branch key can read the result. */
+    CompletionStage<From> forReset(ApiKey key, DatabaseRow target, DatabaseRow source, From from) {
         String targetId = target.spec().databaseId();
         String sourceId = source.spec().databaseId();
         if (sourceId.equals(targetId)) {
-            return forBranch(catalog, key, source, from);
+            return forBranch(key, source, from);
         }
         List<Fact> rights = Checks.ofKey(key);
         Checks.require(Action.RESET, rights);
@@ -128,12 +124,11 @@ public final class BranchKeyRules {
             // The holder may know the target's password. Unlike other keys, a limited one cannot read by can_create_db.
             SqlNeed.READING_ALL.requireOfLimited(key, "a reset from another database");
         }
-        return catalog.keyBranches()
+        return keyBranches
                 .find(targetId)
                 .thenCompose(branch -> branch.isEmpty()
                         ? CompletableFuture.completedStage(from)
                         : forKeysBranch(
-                                catalog,
                                 Action.RESET,
                                 rights,
                                 target.spec().name(),
@@ -141,28 +136,22 @@ public final class BranchKeyRules {
                                 source,
                                 from))
                 .thenCompose(checked -> key.isBranchKey()
-                        ? inheritAddresses(catalog, sourceId, targetId).thenApply(done -> checked)
+                        ? inheritAddresses(sourceId, targetId).thenApply(done -> checked)
                         : CompletableFuture.completedStage(checked));
     }
 
     /** A branch from before the parent's list would otherwise show the parent's present rows to any address. */
-    private static CompletionStage<Done> inheritAddresses(Catalog catalog, String parentId, String branchId) {
-        return catalog.allowedAddresses()
+    private CompletionStage<Done> inheritAddresses(String parentId, String branchId) {
+        return addresses
                 .of(parentId)
                 .thenCompose(allowed -> allowed.isEmpty()
                         ? CompletableFuture.completedStage(Done.getInstance())
-                        : catalog.allowedAddresses().set(branchId, allowed));
+                        : addresses.set(branchId, allowed));
     }
 
-    private static CompletionStage<From> forKeysBranch(
-            Catalog catalog,
-            Action action,
-            List<Fact> rights,
-            String branch,
-            boolean fromParent,
-            DatabaseRow source,
-            From from) {
-        return catalog.keyBranches().requiredScript(source.spec().databaseId()).thenApply(script -> {
+    private CompletionStage<From> forKeysBranch(
+            Action action, List<Fact> rights, String branch, boolean fromParent, DatabaseRow source, From from) {
+        return keyBranches.requiredScript(source.spec().databaseId()).thenApply(script -> {
             List<Fact> facts = new ArrayList<>(rights);
             facts.add(new Fact.KeysBranch(branch));
             if (!fromParent) {

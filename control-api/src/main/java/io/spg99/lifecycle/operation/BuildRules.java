@@ -12,14 +12,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Chooses the build of a new database. An empty result means that the Database actor needs no instruction. */
-record BuildRules(OperationServices services) {
+record BuildRules(PostgresVersions versions) {
 
     /**
      * A test database should have the application's version, so a statement passes on that of its own database. A
      * maintenance database may be older than the operator's default, and must not hide it.
      */
     PostgresMajor defaultFor(Caller caller) {
-        PostgresMajor standard = services.versions().byDefault();
+        PostgresMajor standard = versions.byDefault();
         if (!(caller instanceof Caller.Session session)) {
             return standard;
         }
@@ -51,7 +51,7 @@ record BuildRules(OperationServices services) {
 
     private CompletionStage<Optional<String>> require(
             PostgresMajor from, PostgresMajor version, Optional<String> name) {
-        return services.versions().installed().get().thenApply(installed -> {
+        return versions.installed().get().thenApply(installed -> {
             String build = installed.choose(version, name).orElseThrow(() -> installed.refusal(version, name));
             List<String> missing = from == version ? List.of() : installed.missingPrograms(from, Optional.of(build));
             Checks.require(

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
@@ -16,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /** Moves a database to another PostgreSQL build. */
-record ChangeBuild(OperationServices services) {
+record ChangeBuild(Sources sources, Histories histories, DatabaseReplies replies, OwnerSessions ownerSessions) {
 
     static final String EXTENSIONS = "SELECT extname FROM pg_extension WHERE extname <> 'spg99' ORDER BY 1 LIMIT 200";
 
@@ -50,21 +51,18 @@ record ChangeBuild(OperationServices services) {
     CompletionStage<DatabaseReply> move(Caller caller, Found found, DatabaseView view, Change.Build build) {
         check(caller, build);
         PostgresMajor.ofBuild(build.name()).ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
-        return services.sources()
-                .locate(Action.BUILD_CHANGE, found.row(), Moment.NOW, NAME)
+        return sources.locate(Action.BUILD_CHANGE, found.row(), Moment.NOW, NAME)
                 .thenCompose(source -> inUse(caller, found, view).thenCompose(used -> {
                     Checks.require(
                             Action.BUILD_CHANGE,
                             used.preparedTransactions().stream()
                                     .map(Fact.PreparedTransaction::new)
                                     .toList());
-                    return SlotLoss.requireAccepted(services, found, build.dropsSlots())
-                            .thenCompose(accepted -> services.histories()
-                                    .restore(
-                                            found.id(),
-                                            new Copy(source, true, Optional.of(build.name()))
-                                                    .withMaxPause(build.maxPause()),
-                                            used.extensions()));
+                    return SlotLoss.requireAccepted(replies, found, build.dropsSlots())
+                            .thenCompose(accepted -> histories.restore(
+                                    found.id(),
+                                    new Copy(source, true, Optional.of(build.name())).withMaxPause(build.maxPause()),
+                                    used.extensions()));
                 }));
     }
 
@@ -74,7 +72,7 @@ record ChangeBuild(OperationServices services) {
             return CompletableFuture.completedStage(InUse.UNKNOWN);
         }
         Optional<InetAddress> client = caller instanceof Caller.Key holder ? holder.address() : Optional.empty();
-        return services.ownerSessions()
+        return ownerSessions
                 .run(
                         found.tenant(),
                         view.name(),

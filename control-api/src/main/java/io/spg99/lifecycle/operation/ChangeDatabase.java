@@ -2,8 +2,12 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
+import io.spg99.lifecycle.catalog.ImportRows;
+import io.spg99.lifecycle.catalog.JobRows;
+import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
+import io.spg99.lifecycle.catalog.UsageRows;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -25,15 +29,51 @@ import java.util.function.Function;
 /** Changes the settings, the size, the state or the flags of a database. */
 final class ChangeDatabase {
 
-    private final OperationServices services;
-    private final Catalog catalog;
     private final Databases databases;
+    private final DatabaseReplies replies;
+    private final OperationWaits waits;
+    private final Targets targets;
+    private final Function<Caller, SettingRules> rulesOf;
+    private final ChangeBuild buildChanges;
+    private final RoleSharing sharing;
+    private final OtherSessions otherSessions;
+    private final OwnerStatements statements;
+    private final AllowedAddressRows addresses;
+    private final SiblingRows siblings;
+    private final ImportRows imports;
+    private final JobRows jobs;
+    private final UsageRows usage;
     private final KeyedSerializer byId = new KeyedSerializer();
 
-    ChangeDatabase(OperationServices services) {
-        this.services = services;
-        this.catalog = services.catalog();
-        this.databases = services.databases();
+    ChangeDatabase(
+            Databases databases,
+            DatabaseReplies replies,
+            OperationWaits waits,
+            Targets targets,
+            Function<Caller, SettingRules> rulesOf,
+            ChangeBuild buildChanges,
+            RoleSharing sharing,
+            OtherSessions otherSessions,
+            OwnerStatements statements,
+            AllowedAddressRows addresses,
+            SiblingRows siblings,
+            ImportRows imports,
+            JobRows jobs,
+            UsageRows usage) {
+        this.databases = databases;
+        this.replies = replies;
+        this.waits = waits;
+        this.targets = targets;
+        this.rulesOf = rulesOf;
+        this.buildChanges = buildChanges;
+        this.sharing = sharing;
+        this.otherSessions = otherSessions;
+        this.statements = statements;
+        this.addresses = addresses;
+        this.siblings = siblings;
+        this.imports = imports;
+        this.jobs = jobs;
+        this.usage = usage;
     }
 
     CompletionStage<Applied> change(Caller caller, Change request) {
@@ -41,27 +81,25 @@ final class ChangeDatabase {
         if (!(caller instanceof Caller.Session session && setsOwnTemplateFlag(session, request))) {
             Rights.require(caller, use);
         }
-        return services.targets().find(caller, request.target(), use).thenCompose(found -> switch (request) {
+        return targets.find(caller, request.target(), use).thenCompose(found -> switch (request) {
             case Change.Settings settings -> settings(caller, found, settings);
             case Change.Scale scale -> update(caller, found, view -> scale(view, scale.profile()));
-            case Change.Start start -> start(found.id()).thenCompose(services::applied);
-            case Change.Stop stop -> databases.stop(found.id()).thenCompose(services::applied);
+            case Change.Start start -> start(found.id()).thenCompose(replies::applied);
+            case Change.Stop stop -> databases.stop(found.id()).thenCompose(replies::applied);
             case Change.Restart restart -> restart(found.id());
             case Change.SleepIfUnused sleep ->
-                databases.sleepIfUnused(found.id()).thenCompose(services::applied);
+                databases.sleepIfUnused(found.id()).thenCompose(replies::applied);
             case Change.Flags flags ->
                 setFlags(found, flags).thenApply(done -> Applied.of(found.row().shown()));
             case Change.Trial trial ->
-                services.sharing()
-                        .tryOut(caller, found, trial.statement())
+                sharing.tryOut(caller, found, trial.statement())
                         .thenApply(done -> Applied.of(found.row().shown()));
             case Change.Statement statement ->
-                services.sharing()
-                        .run(caller, found, statement)
+                sharing.run(caller, found, statement)
                         .thenApply(done -> Applied.of(found.row().shown()));
             case Change.Disconnect disconnect ->
                 OtherSessions.restricted(caller)
-                        .map(role -> services.otherSessions()
+                        .map(role -> otherSessions
                                 .endAll(role, found.row().spec())
                                 .thenApply(done -> Applied.of(found.row().shown())))
                         .orElseGet(() -> disconnect(found));
@@ -88,14 +126,12 @@ final class ChangeDatabase {
 
     /** The generation comes from the actor, because the catalog's copy may lag. One that is still starting is new enough. */
     private CompletionStage<Applied> restart(String id) {
-        return databases
-                .describe(id)
-                .thenCompose(services::applied)
+        return replies.current(id)
                 .thenApply(Applied::view)
                 .thenApply(this::requireMayWake)
                 .thenCompose(view -> databases.restart(
                         id, view.state().equals(Lifecycle.BOOTING.word()) ? view.generation() - 1 : view.generation()))
-                .thenCompose(services::applied);
+                .thenCompose(replies::applied);
     }
 
     /** Each database may do this, also one that may not reach the others. */
@@ -115,22 +151,21 @@ final class ChangeDatabase {
         // The next step wakes the database and can name its roles, so this right is checked before it too.
         DatabaseSetting roles = DatabaseSetting.SHARED_ROLES;
         String before = roles.valueIn(found.row().shown().more());
-        new SettingRules(services, caller.apiKey())
-                .requireMayWiden(roles, before, request.values().getOrDefault(roles, before));
-        return services.sharing().changing(found, request.values(), () -> store(caller, found, request));
+        rulesOf.apply(caller).requireMayWiden(roles, before, request.values().getOrDefault(roles, before));
+        return sharing.changing(found, request.values(), () -> store(caller, found, request));
     }
 
     private CompletionStage<Applied> store(Caller caller, Found found, Change.Settings request) {
         return update(
                 caller,
                 found,
-                view -> catalog.allowedAddresses().of(found.id()).thenCompose(allowed -> {
+                view -> addresses.of(found.id()).thenCompose(allowed -> {
                     request.tags().ifPresent(tags -> SettingsTag.check(tags, view, allowed));
                     request.version().ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
                     return request.build()
                             .filter(build -> !ChangeBuild.has(view, build))
-                            .map(build -> new ChangeBuild(services).move(caller, found, view, build))
-                            .orElseGet(() -> new SettingRules(services, caller.apiKey())
+                            .map(build -> buildChanges.move(caller, found, view, build))
+                            .orElseGet(() -> rulesOf.apply(caller)
                                     .forChange(request.values(), view, allowed)
                                     .thenCompose(wanted -> apply(view, wanted)))
                             .thenCompose(reply -> setAddresses(caller, found, allowed, request.values(), reply));
@@ -140,24 +175,22 @@ final class ChangeDatabase {
     /** The catalog must count the jobs as due before they are on, because it may not know their time. */
     private CompletionStage<DatabaseReply> apply(DatabaseView view, Sizing.Result wanted) {
         boolean turnsJobsOn = JobSetting.isOn(wanted.tunables().more()) && !JobSetting.isOn(view.more());
-        CompletionStage<?> marked = turnsJobsOn ? catalog.jobs().markDue(view.id()) : completedStage(false);
+        CompletionStage<?> marked = turnsJobsOn ? jobs.markDue(view.id()) : completedStage(false);
         return marked.thenCompose(done -> databases.change(view.id(), wanted.tunables(), wanted.size()));
     }
 
     /** The import has turned jobs off, so its key needs no further right to turn them on again. */
     CompletionStage<?> completeImport(Caller caller, Found found) {
         Rights.require(caller, Use.CREATE);
-        return catalog.imports()
-                .of(found.id())
-                .thenCompose(mark -> catalog.imports()
-                        .complete(found.id())
+        return imports.of(found.id())
+                .thenCompose(mark -> imports.complete(found.id())
                         .thenCompose(done ->
                                 mark.isPresent() ? resumeJobs(caller, found, mark.get()) : completedStage(false)));
     }
 
     /** Without a cutover, the source may go on running the imported jobs. */
     private CompletionStage<Boolean> resumeJobs(Caller caller, Found found, UnfinishedImport mark) {
-        return catalog.jobs().isKnown(found.id()).thenCompose(hasExtension -> {
+        return jobs.isKnown(found.id()).thenCompose(hasExtension -> {
             if (hasExtension && !mark.status().equals(UnfinishedImport.FOLLOWING)) {
                 return completedStage(false);
             }
@@ -180,7 +213,7 @@ final class ChangeDatabase {
             return completedStage(reply);
         }
         List<String> after = ValueType.Addresses.ranges(text);
-        return catalog.allowedAddresses().set(found.id(), after).thenApply(done -> {
+        return addresses.set(found.id(), after).thenApply(done -> {
             if (!before.equals(after)) {
                 caller.audit()
                         .changed(List.of(new Operation.Change(
@@ -197,14 +230,12 @@ final class ChangeDatabase {
             Caller caller, Found found, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
         return byId.submit(
                 found.id(),
-                () -> databases
-                        .describe(found.id())
-                        .thenCompose(services::applied)
+                () -> replies.current(found.id())
                         .thenCompose(before -> change.apply(before.view()).thenCompose(reply -> {
                             if (reply instanceof DatabaseReply.Accepted accepted) {
                                 caller.audit().changed(differences(before.view(), accepted.view()));
                             }
-                            return services.applied(reply);
+                            return replies.applied(reply);
                         })));
     }
 
@@ -241,7 +272,7 @@ final class ChangeDatabase {
 
     /** Starting a database that is awake changes nothing, so the plan always allows it. */
     CompletionStage<DatabaseReply> start(String databaseId) {
-        if (catalog.usage().exhausted().isEmpty()) {
+        if (usage.exhausted().isEmpty()) {
             return databases.start(databaseId);
         }
         return databases.describe(databaseId).thenCompose(reply -> {
@@ -253,7 +284,7 @@ final class ChangeDatabase {
     }
 
     private DatabaseView requireMayWake(DatabaseView view) {
-        catalog.usage().exhausted().filter(any -> view.targetScale() == 0).ifPresent(reason -> {
+        usage.exhausted().filter(any -> view.targetScale() == 0).ifPresent(reason -> {
             throw Refused.limitExceeded(reason);
         });
         return view;
@@ -267,29 +298,28 @@ final class ChangeDatabase {
                         "ALTER DATABASE \"%s\" CONNECTION LIMIT %d"
                                 .formatted(found.row().spec().name(), limit)))
                 .orElseGet(() -> completedStage(true))
-                .thenCompose(
-                        done -> catalog.siblings().change(found.id(), flags.isTemplate(), flags.allowsConnections()))
+                .thenCompose(done -> siblings.change(found.id(), flags.isTemplate(), flags.allowsConnections()))
                 .thenCompose(done -> flags.allowsConnections().isPresent()
-                        ? services.seenByAllGateways().thenApply(seen -> done)
+                        ? waits.seenByAllGateways().thenApply(seen -> done)
                         : completedStage(done));
     }
 
     private CompletionStage<Boolean> execute(Found found, String sql) {
-        return services.inDatabase(found.tenant(), found.row().spec(), session -> {
+        return statements.run(found.tenant(), found.row().spec(), session -> {
             session.execute(sql);
             return true;
         });
     }
 
     private CompletionStage<Applied> disconnect(Found found) {
-        return services.hasClients(found.id())
+        return replies.hasClients(found.id())
                 .thenCompose(clients -> clients
-                        ? OperationServices.POLLS
+                        ? OperationWaits.POLLS
                                 .poll(
                                         () -> databases.disconnect(found.id()),
                                         reply -> !(reply instanceof DatabaseReply.Unavailable),
-                                        OperationServices.CLIENTS_LIMIT)
-                                .thenCompose(services::applied)
+                                        OperationWaits.CLIENTS_LIMIT)
+                                .thenCompose(replies::applied)
                         : completedStage(Applied.of(found.row().shown())));
     }
 }

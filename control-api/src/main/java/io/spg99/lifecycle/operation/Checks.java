@@ -1,8 +1,6 @@
 package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.preflight.Action;
@@ -12,10 +10,6 @@ import io.spg99.lifecycle.preflight.Preflight;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 
 /** Asks {@link Preflight}, and turns an obstacle into a refusal. */
 public final class Checks {
@@ -39,26 +33,6 @@ public final class Checks {
             facts.add(Fact.Plain.KEY_CANNOT_DELETE);
         }
         return facts;
-    }
-
-    /** Fails if what the catalog knows of the database forbids the action. */
-    static CompletionStage<Void> requireInCatalog(Action action, Catalog catalog, DatabaseRow database) {
-        // The insertion of an ordinary branch checks the plan, before anything has happened.
-        CompletionStage<Optional<String>> noRoom = action == Action.TABLE_RESTORE || action == Action.DIFF
-                ? catalog.databases().whyNoRoom()
-                : CompletableFuture.completedStage(Optional.empty());
-        return catalog.imports()
-                .of(database.spec().databaseId())
-                .thenAcceptBoth(
-                        noRoom,
-                        (mark, reason) -> require(
-                                action,
-                                Stream.<Fact>concat(
-                                                mark.stream()
-                                                        .map(found -> new Fact.UnfinishedImport(
-                                                                database.spec().name())),
-                                                reason.stream().map(Fact.FullPlan::new))
-                                        .toList()));
     }
 
     private static Refused error(Obstacle obstacle) {

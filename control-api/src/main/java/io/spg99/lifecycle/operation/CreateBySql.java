@@ -4,12 +4,16 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.JobRows;
+import io.spg99.lifecycle.catalog.KeyBranches;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Attributes;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.LimitKind;
@@ -25,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Creates one database for {@code CREATE DATABASE}, or for the first login to a maintenance database. */
@@ -56,14 +61,51 @@ final class CreateBySql {
         }
     }
 
-    private final OperationServices services;
-    private final CreateDatabase creations;
+    private final Databases databases;
+    private final DatabaseReplies replies;
+    private final OperationWaits waits;
+    private final DatabaseRows rows;
+    private final SiblingRows siblings;
+    private final KeyBranches keyBranches;
+    private final JobRows jobs;
+    private final Sources sources;
+    private final DatabasePlanner planner;
+    private final BuildRules builds;
+    private final RoleSharing sharing;
+    private final OwnerStatements statements;
+    private final Supplier<Limits> defaultLimits;
     private final Caller caller;
     private final Tenant tenant;
 
-    CreateBySql(OperationServices services, CreateDatabase creations, Caller caller, Tenant tenant) {
-        this.services = services;
-        this.creations = creations;
+    CreateBySql(
+            Databases databases,
+            DatabaseReplies replies,
+            OperationWaits waits,
+            DatabaseRows rows,
+            SiblingRows siblings,
+            KeyBranches keyBranches,
+            JobRows jobs,
+            Sources sources,
+            DatabasePlanner planner,
+            BuildRules builds,
+            RoleSharing sharing,
+            OwnerStatements statements,
+            Supplier<Limits> defaultLimits,
+            Caller caller,
+            Tenant tenant) {
+        this.databases = databases;
+        this.replies = replies;
+        this.waits = waits;
+        this.rows = rows;
+        this.siblings = siblings;
+        this.keyBranches = keyBranches;
+        this.jobs = jobs;
+        this.sources = sources;
+        this.planner = planner;
+        this.builds = builds;
+        this.sharing = sharing;
+        this.statements = statements;
+        this.defaultLimits = defaultLimits;
         this.caller = caller;
         this.tenant = tenant;
     }
@@ -75,15 +117,14 @@ final class CreateBySql {
                         .thenCompose(template -> options.name().isPresent()
                                 ? completedStage(template)
                                 : unlessOnlyItsDefaults(request, template))
-                        .thenCompose(template -> services.sharing()
-                                .requireMayCopy(session, template)
-                                .thenCompose(allowed -> services.sharing().limitsOf(session))
+                        .thenCompose(template -> sharing.requireMayCopy(session, template)
+                                .thenCompose(allowed -> sharing.limitsOf(session))
                                 .thenApply(limits -> ofSession(session, request, options, template, limits)));
             case Caller.FirstLogin login -> completedStage(ofLogin(login.widest(), request));
             case Caller.Key holder ->
                 throw new IllegalArgumentException("an API key asks for a branch, and not for a template");
         };
-        return wanted.thenCompose(this::unlessItExists).thenCompose(creations::withStoppedJobs);
+        return wanted.thenCompose(this::unlessItExists).thenCompose(planner::withStoppedJobs);
     }
 
     /** Returns empty for an empty database. A maintenance database is empty until its first login. */
@@ -97,8 +138,7 @@ final class CreateBySql {
                 return completedStage(template);
             }
             // Earlier releases let a branch key take such a name, and its holder may have put a role into that branch.
-            return services.catalog()
-                    .keyBranches()
+            return keyBranches
                     .find(template.get().spec().databaseId())
                     .thenApply(ofKey -> template.filter(entry -> ofKey.isEmpty()));
         });
@@ -109,13 +149,13 @@ final class CreateBySql {
         if (template.isEmpty()) {
             return completedStage(template);
         }
-        return creations
-                .withDefaultLocale(caller, tenant, request)
+        return planner.withDefaultLocale(caller, tenant, request)
                 .thenCompose(settings -> SessionRules.hasLocaleOf(template.get(), settings)
                                 && template.get().view().postgresVersion()
-                                        == services.builds().defaultFor(caller).number()
+                                        == builds.defaultFor(caller).number()
                         ? completedStage(template)
-                        : services.inDatabase(tenant, template.get().spec(), session -> session.hasRows(CONTENTS))
+                        : statements
+                                .run(tenant, template.get().spec(), session -> session.hasRows(CONTENTS))
                                 .thenApply(hasContents -> template.filter(entry -> hasContents)));
     }
 
@@ -151,7 +191,7 @@ final class CreateBySql {
         // Several clients may log in at once, and each of them completes the same creation.
         Attributes attributes = new Attributes(BY_LOGIN, isTemplate, true);
         return new Wanted(
-                with(request, lowerLimits(widest.limits(), services.defaultLimits())),
+                with(request, lowerLimits(widest.limits(), defaultLimits.get())),
                 widest.addresses(),
                 attributes,
                 Optional.empty(),
@@ -179,7 +219,7 @@ final class CreateBySql {
     }
 
     private CompletionStage<Optional<Entry>> named(String name) {
-        return services.catalog().siblings().named(tenant.id(), name);
+        return siblings.named(tenant.id(), name);
     }
 
     private CompletionStage<Created> unlessItExists(Wanted wanted) {
@@ -188,22 +228,21 @@ final class CreateBySql {
                 return add(wanted);
             }
             return SessionRules.isBeingDeleted(found.get().row())
-                    ? services.awaitDeleted(found.get().spec()).thenCompose(done -> add(wanted))
+                    ? waits.awaitDeleted(found.get().spec()).thenCompose(done -> add(wanted))
                     : completeIfOwn(wanted, found.get());
         });
     }
 
     private CompletionStage<Created> add(Wanted wanted) {
         Optional<DatabaseRow> template = wanted.template().map(Entry::row);
-        CompletionStage<CreateDatabase.Planned> plan = template.isPresent()
+        CompletionStage<DatabasePlanner.Planned> plan = template.isPresent()
                 ? asOriginal(template.get(), wanted.request())
-                        .thenCompose(request -> creations.plan(caller, tenant, request, template))
-                : creations.planEmpty(caller, tenant, wanted.request());
+                        .thenCompose(request -> planner.plan(caller, tenant, request, template))
+                : planner.planEmpty(caller, tenant, wanted.request());
         // The roles are shared before the template is copied, which may be the database that has them.
-        return plan.thenCompose(planned -> services.sharing()
-                .ofNew(caller, wanted.owner(), wanted.template())
+        return plan.thenCompose(planned -> sharing.ofNew(caller, wanted.owner(), wanted.template())
                 .thenCompose(roles -> withTemplate(
-                                services, roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()), template)
+                                roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()), template)
                         .thenApply(OutgoingConnections::withoutUnchosenValue)
                         .thenCompose(spec -> store(wanted, spec, roles))));
     }
@@ -213,7 +252,7 @@ final class CreateBySql {
         if (!DatabaseNames.isStandard(template.spec().name())) {
             return completedStage(request);
         }
-        return services.catalog().jobs().mayHaveJobs(template.id()).thenApply(may -> {
+        return jobs.mayHaveJobs(template.id()).thenApply(may -> {
             Map<DatabaseSetting, String> settings = new EnumMap<>(DatabaseSetting.class);
             settings.putAll(request.settings());
             settings.put(DatabaseSetting.JOBS, String.valueOf(!may));
@@ -231,22 +270,17 @@ final class CreateBySql {
         return spec.with(StoredSettings.with(spec.tunables(), DatabaseSetting.SHARED_ROLES, "true"));
     }
 
-    static CompletionStage<DatabaseSpec> withTemplate(
-            OperationServices services, DatabaseSpec spec, Optional<DatabaseRow> template) {
-        return template.map(row -> MigrationPoint.awaitEnd(services, row)
+    private CompletionStage<DatabaseSpec> withTemplate(DatabaseSpec spec, Optional<DatabaseRow> template) {
+        return template.map(row -> MigrationPoint.awaitEnd(sources, waits.requestTimeout(), row)
                         .thenApply(Copy::ofTemplate)
                         .thenApply(spec::withFrom))
                 .orElseGet(() -> completedStage(spec));
     }
 
     private CompletionStage<Created> store(Wanted wanted, DatabaseSpec spec, NewRoles roles) {
-        return services.catalog()
-                .databases()
-                .addForSql(spec, wanted.addresses(), wanted.attributes(), roles)
+        return rows.addForSql(spec, wanted.addresses(), wanted.attributes(), roles)
                 .handle((shared, failure) -> failure == null
-                        ? complete(spec)
-                                .thenCombine(
-                                        services.sharing().announce(caller, shared), (created, announced) -> created)
+                        ? complete(spec).thenCombine(sharing.announce(caller, shared), (created, announced) -> created)
                         : afterFailedAdd(wanted, failure))
                 .thenCompose(stage -> stage);
     }
@@ -270,14 +304,14 @@ final class CreateBySql {
     }
 
     private CompletionStage<Created> complete(DatabaseSpec spec) {
-        CompletionStage<?> visible = services.seenByAllGateways();
+        CompletionStage<?> visible = waits.seenByAllGateways();
         DatabaseReply late = new DatabaseReply.Unavailable("database \"" + spec.name() + "\" is still being created");
-        return OperationServices.POLLS
+        return OperationWaits.POLLS
                 .poll(
-                        () -> CreateDatabase.orIfLate(services.databases().create(spec), late),
+                        () -> DatabaseReplies.orIfLate(databases.create(spec), late),
                         reply -> !(reply instanceof DatabaseReply.Unavailable),
                         CREATION_LIMIT)
-                .thenCompose(services::applied)
+                .thenCompose(replies::applied)
                 .thenCombine(visible, (applied, seen) -> new Created(spec, applied, true));
     }
 }

@@ -34,16 +34,35 @@ public final class DatabaseOperations {
 
     public record Upgrade(Target target, PostgresChoice to, Optional<Duration> maxPause, boolean dropsSlots) {}
 
-    private final OperationServices services;
-    private final ChangeDatabase changes;
     private final CreateDatabase creations;
+    private final ChangeDatabase changes;
+    private final RenameDatabase renames;
     private final DeleteDatabase deletions;
+    private final UndeleteDatabase undeletes;
+    private final RestoreDatabase restores;
+    private final UpgradeDatabase upgrades;
+    private final RoleSharing sharing;
+    private final DatabasePlanner planner;
 
-    public DatabaseOperations(OperationServices services) {
-        this.services = services;
-        this.changes = new ChangeDatabase(services);
-        this.creations = new CreateDatabase(services, changes);
-        this.deletions = new DeleteDatabase(services);
+    DatabaseOperations(
+            CreateDatabase creations,
+            ChangeDatabase changes,
+            RenameDatabase renames,
+            DeleteDatabase deletions,
+            UndeleteDatabase undeletes,
+            RestoreDatabase restores,
+            UpgradeDatabase upgrades,
+            RoleSharing sharing,
+            DatabasePlanner planner) {
+        this.creations = creations;
+        this.changes = changes;
+        this.renames = renames;
+        this.deletions = deletions;
+        this.undeletes = undeletes;
+        this.restores = restores;
+        this.upgrades = upgrades;
+        this.sharing = sharing;
+        this.planner = planner;
     }
 
     public CompletionStage<NewDatabase.Created> create(Caller caller, NewDatabase request) {
@@ -66,7 +85,7 @@ public final class DatabaseOperations {
     }
 
     public CompletionStage<?> rename(Caller caller, Rename request) {
-        return run(caller, () -> new RenameDatabase(services, request.to()).rename(caller, request.target()));
+        return run(caller, () -> renames.rename(caller, request.target(), request.to()));
     }
 
     /** Returns empty if there was no such database, and the request allows that. */
@@ -79,21 +98,21 @@ public final class DatabaseOperations {
     }
 
     public CompletionStage<Applied> undelete(Caller caller, Undelete request) {
-        return run(caller, () -> new UndeleteDatabase(services).undelete(caller, request));
+        return run(caller, () -> undeletes.undelete(caller, request));
     }
 
     public CompletionStage<Applied> restore(Caller caller, Restore request) {
-        return run(caller, () -> new RestoreDatabase(services).restore(caller, request));
+        return run(caller, () -> restores.restore(caller, request));
     }
 
     /** Begins no operation if the database has that version already. */
     public CompletionStage<Applied> upgrade(Caller caller, Upgrade request) {
-        return run(caller, new UpgradeDatabase(services, caller, request)::upgrade);
+        return run(caller, () -> upgrades.upgrade(caller, request));
     }
 
     /** Looks for the known obstacles, and makes no trial. */
     public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request) {
-        return run(caller, new UpgradeDatabase(services, caller, request)::checkWithoutTrial);
+        return run(caller, () -> upgrades.checkWithoutTrial(caller, request));
     }
 
     /**
@@ -102,16 +121,16 @@ public final class DatabaseOperations {
      * @param trialId that of an earlier report, whose trial was still running
      */
     public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request, Optional<String> trialId) {
-        return run(caller, () -> new UpgradeDatabase(services, caller, request).check(trialId));
+        return run(caller, () -> upgrades.check(caller, request, trialId));
     }
 
     public RoleSharing roles() {
-        return services.sharing();
+        return sharing;
     }
 
     /** Returns why the tenant's deleted databases leave no room for a new one, if that is so. It changes nothing. */
     public CompletionStage<Optional<String>> whyNoRoom(Tenant tenant) {
-        return services.keptLimit().whyNoRoom(services.catalog(), tenant);
+        return planner.whyNoRoom(tenant);
     }
 
     private static <T> CompletionStage<T> run(Caller caller, Supplier<CompletionStage<T>> operation) {

@@ -2,9 +2,13 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DeletedRows;
+import io.spg99.lifecycle.catalog.ImportRows;
+import io.spg99.lifecycle.catalog.RepeatedDeletions;
+import io.spg99.lifecycle.catalog.SubscriberRows;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -32,14 +36,41 @@ final class DeleteDatabase {
 
     private static final int MOST_LISTED = 500;
 
-    private final OperationServices services;
-    private final Catalog catalog;
+    private final Databases databases;
+    private final DatabaseReplies replies;
+    private final OperationWaits waits;
     private final Targets targets;
+    private final RoleSharing sharing;
+    private final OtherSessions otherSessions;
+    private final Tenants tenants;
+    private final DeletedRows deletedRows;
+    private final RepeatedDeletions repeatedDeletions;
+    private final ImportRows imports;
+    private final SubscriberRows subscribers;
 
-    DeleteDatabase(OperationServices services) {
-        this.services = services;
-        this.catalog = services.catalog();
-        this.targets = services.targets();
+    DeleteDatabase(
+            Databases databases,
+            DatabaseReplies replies,
+            OperationWaits waits,
+            Targets targets,
+            RoleSharing sharing,
+            OtherSessions otherSessions,
+            Tenants tenants,
+            DeletedRows deletedRows,
+            RepeatedDeletions repeatedDeletions,
+            ImportRows imports,
+            SubscriberRows subscribers) {
+        this.databases = databases;
+        this.replies = replies;
+        this.waits = waits;
+        this.targets = targets;
+        this.sharing = sharing;
+        this.otherSessions = otherSessions;
+        this.tenants = tenants;
+        this.deletedRows = deletedRows;
+        this.repeatedDeletions = repeatedDeletions;
+        this.imports = imports;
+        this.subscribers = subscribers;
     }
 
     CompletionStage<Optional<Applied>> delete(Caller caller, Delete request) {
@@ -72,8 +103,7 @@ final class DeleteDatabase {
 
     /** The database that has the name now comes first. A deleted one is also found if its tenant is deleted. */
     private CompletionStage<Optional<DatabaseRow>> findToPurge(Caller caller, Target target) {
-        return catalog.tenants()
-                .find(target.tenant())
+        return tenants.find(target.tenant())
                 .thenCompose(tenant ->
                         tenant.isPresent() ? findLive(caller, target) : completedStage(Optional.<DatabaseRow>empty()))
                 .thenCompose(found -> found.isPresent()
@@ -89,14 +119,12 @@ final class DeleteDatabase {
             return completedStage(deleted);
         }
         DatabaseSpec spec = deleted.get().spec();
-        return catalog.repeatedDeletions()
-                .purgeNeedsId(List.of(spec.databaseId()))
-                .thenApply(needId -> {
-                    if (!needId.isEmpty()) {
-                        throw purgeNeedsId("database", spec.name(), spec.databaseId());
-                    }
-                    return deleted;
-                });
+        return repeatedDeletions.purgeNeedsId(List.of(spec.databaseId())).thenApply(needId -> {
+            if (!needId.isEmpty()) {
+                throw purgeNeedsId("database", spec.name(), spec.databaseId());
+            }
+            return deleted;
+        });
     }
 
     private static Refused purgeNeedsId(String kind, String name, String id) {
@@ -108,18 +136,16 @@ final class DeleteDatabase {
 
     private CompletionStage<Applied> delete(DatabaseRow row, Delete request) {
         String id = row.spec().databaseId();
-        return (request.purge() ? catalog.repeatedDeletions().beforePurge(id) : completedStage(Done.getInstance()))
+        return (request.purge() ? repeatedDeletions.beforePurge(id) : completedStage(Done.getInstance()))
                 .thenCompose(noted -> tellActor(id, request.force(), request.purge()))
                 .thenCompose(reply -> applied(row, reply));
     }
 
     /** An unfinished import is always purged, because it could only come back as a database that nobody can use. */
     private CompletionStage<DatabaseReply> tellActor(String databaseId, boolean force, boolean purge) {
-        Databases databases = services.databases();
         return purge
                 ? databases.purge(databaseId, force)
-                : catalog.imports()
-                        .of(databaseId)
+                : imports.of(databaseId)
                         .thenCompose(mark -> mark.isPresent()
                                 ? databases.purge(databaseId, force)
                                 : databases.delete(databaseId, force));
@@ -133,22 +159,21 @@ final class DeleteDatabase {
             case DatabaseReply.Conflict conflict ->
                 CompletableFuture.failedStage(
                         Refused.conflict(conflict.message()).mentioning("force=true"));
-            default -> services.applied(reply);
+            default -> replies.applied(reply);
         };
     }
 
     /** The statement returns when the name is free at every Gateway. */
     private CompletionStage<Optional<Applied>> dropIfMeant(Caller.Session session, DatabaseRow row, boolean force) {
         String id = row.spec().databaseId();
-        return catalog.repeatedDeletions()
+        return repeatedDeletions
                 .beforeDrop(session.requestId(), id)
                 .thenCompose(meant -> meant.equals(id)
                         ? requireMayEndSessions(session, row, force)
                                 .thenCompose(allowed -> drop(row, force))
-                                .thenCompose(applied -> services.sharing()
-                                        .dropped(session, id)
-                                        .thenCompose(noted -> services.awaitDeleted(row.spec()))
-                                        .thenCompose(gone -> services.seenByAllGateways())
+                                .thenCompose(applied -> sharing.dropped(session, id)
+                                        .thenCompose(noted -> waits.awaitDeleted(row.spec()))
+                                        .thenCompose(gone -> waits.seenByAllGateways())
                                         .thenApply(seen -> Optional.of(applied)))
                         : completedStage(Optional.empty()));
     }
@@ -157,25 +182,26 @@ final class DeleteDatabase {
         if (session.isTenant() || SessionRules.isBeingDeleted(row)) {
             return completedStage(true);
         }
-        OtherSessions others = services.otherSessions();
-        return force ? others.requireMayEnd(session, row.spec()) : others.requireUnusedByOthers(session, row.spec());
+        return force
+                ? otherSessions.requireMayEnd(session, row.spec())
+                : otherSessions.requireUnusedByOthers(session, row.spec());
     }
 
     private CompletionStage<Applied> drop(DatabaseRow row, boolean force) {
         if (SessionRules.isBeingDeleted(row)) {
             return completedStage(Applied.of(row.shown()));
         }
-        return OperationServices.POLLS
+        return OperationWaits.POLLS
                 .poll(
-                        () -> services.databases().drop(row.spec().databaseId(), force),
+                        () -> databases.drop(row.spec().databaseId(), force),
                         reply -> reply instanceof DatabaseReply.Accepted || reply instanceof DatabaseReply.NotFound,
-                        OperationServices.CLIENTS_LIMIT)
+                        OperationWaits.CLIENTS_LIMIT)
                 .thenCompose(reply -> reply instanceof DatabaseReply.Conflict ? refuseDrop(row) : applied(row, reply));
     }
 
     private CompletionStage<Applied> refuseDrop(DatabaseRow row) {
         String name = row.spec().name();
-        return services.databases().describe(row.id()).thenApply(reply -> {
+        return databases.describe(row.id()).thenApply(reply -> {
             if (reply instanceof DatabaseReply.Described described
                     && !described.view().readers().subscriptions().isEmpty()) {
                 throw new Refused(
@@ -192,10 +218,9 @@ final class DeleteDatabase {
         boolean purge = request.purge();
         requireRights(caller, Use.DELETE_TENANT, purge);
         return (purge ? findToPurge(caller, request.tenant()) : findWithoutSubscribers(caller, request))
-                .thenCompose(tenant -> catalog.tenants()
-                        .delete(tenant.id(), request.cascade())
+                .thenCompose(tenant -> tenants.delete(tenant.id(), request.cascade())
                         .thenCompose(ids -> purge
-                                ? catalog.deleted()
+                                ? deletedRows
                                         .of(tenant.id())
                                         .thenApply(hidden -> Stream.concat(ids.stream(), hidden.stream())
                                                 .toList())
@@ -207,43 +232,37 @@ final class DeleteDatabase {
 
     private CompletionStage<Tenant> findWithoutSubscribers(Caller caller, DeleteTenant request) {
         return targets.tenant(caller, request.tenant())
-                .thenCompose(tenant -> catalog.subscribers()
-                        .firstOf(tenant.id())
-                        .thenApply(name -> {
-                            if (request.cascade() && name.isPresent()) {
-                                throw Refused.conflict(
-                                                "the slot of a subscription in \"" + name.get() + "\" would stay at its"
-                                                        + " source and fill that disk: run DROP SUBSCRIPTION there, or delete that database"
-                                                        + " with force=true first")
-                                        .mentioning("force=true");
-                            }
-                            return tenant;
-                        }));
+                .thenCompose(tenant -> subscribers.firstOf(tenant.id()).thenApply(name -> {
+                    if (request.cascade() && name.isPresent()) {
+                        throw Refused.conflict("the slot of a subscription in \"" + name.get() + "\" would stay at its"
+                                        + " source and fill that disk: run DROP SUBSCRIPTION there, or delete that database"
+                                        + " with force=true first")
+                                .mentioning("force=true");
+                    }
+                    return tenant;
+                }));
     }
 
     /** Only a global key gets here, and it sees every tenant. */
     private CompletionStage<Tenant> findToPurge(Caller caller, String nameOrId) {
-        return catalog.tenants()
-                .find(nameOrId)
+        return tenants.find(nameOrId)
                 .thenCompose(live -> live.map(CompletableFuture::completedStage).orElseGet(() -> findDeleted(nameOrId)))
                 .thenCompose(tenant -> {
                     caller.audit().concerns(tenant.id(), tenant.name(), Optional.empty());
-                    return catalog.repeatedDeletions().beforePurge(tenant).thenApply(noted -> tenant);
+                    return repeatedDeletions.beforePurge(tenant).thenApply(noted -> tenant);
                 });
     }
 
     private CompletionStage<Tenant> findDeleted(String nameOrId) {
-        return catalog.deleted()
+        return deletedRows
                 .tenant(nameOrId)
                 .thenApply(found -> found.orElseThrow(Refused::noTenant))
-                .thenCompose(tenant -> catalog.repeatedDeletions()
-                        .purgeNeedsId(tenant)
-                        .thenApply(needsId -> {
-                            if (needsId && !tenant.id().equals(nameOrId)) {
-                                throw purgeNeedsId("tenant", tenant.name(), tenant.id());
-                            }
-                            return tenant;
-                        }));
+                .thenCompose(tenant -> repeatedDeletions.purgeNeedsId(tenant).thenApply(needsId -> {
+                    if (needsId && !tenant.id().equals(nameOrId)) {
+                        throw purgeNeedsId("tenant", tenant.name(), tenant.id());
+                    }
+                    return tenant;
+                }));
     }
 
     /** Begins all deletions, and returns the first page of those that have answered in time. */
@@ -254,7 +273,7 @@ final class DeleteDatabase {
         List<CompletableFuture<Optional<DatabaseView>>> listed = begun.subList(0, Math.min(begun.size(), MOST_LISTED));
         return CompletableFuture.allOf(listed.toArray(CompletableFuture<?>[]::new))
                 .thenApply(all -> true)
-                .completeOnTimeout(false, services.waitMillis(), TimeUnit.MILLISECONDS)
+                .completeOnTimeout(false, waits.forAnswerMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(inTime -> listed.stream()
                         .flatMap(one -> one.getNow(Optional.empty()).stream())
                         .sorted(Comparator.comparing(DatabaseView::name))

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.operation;
 
 import com.typesafe.config.Config;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DeletedRows;
 import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.settings.ByteLimit;
@@ -26,19 +26,19 @@ public record KeptLimit(Optional<Long> bytes) {
     }
 
     /** The maintenance databases are exempt, as they are from the plan. */
-    CompletionStage<Void> requireRoom(Catalog catalog, Tenant tenant, String name) {
-        return whyNoRoom(catalog, tenant).thenAccept(reason -> {
+    CompletionStage<Void> requireRoom(DeletedRows deletedRows, Tenant tenant, String name) {
+        return whyNoRoom(deletedRows, tenant).thenAccept(reason -> {
             if (reason.isPresent() && !MaintenanceDatabases.NAMES.contains(name)) {
                 throw Refused.limitExceeded(reason.get());
             }
         });
     }
 
-    CompletionStage<Optional<String>> whyNoRoom(Catalog catalog, Tenant tenant) {
+    CompletionStage<Optional<String>> whyNoRoom(DeletedRows deletedRows, Tenant tenant) {
         if (bytes.isEmpty()) {
             return CompletableFuture.completedStage(Optional.empty());
         }
-        return catalog.deleted()
+        return deletedRows
                 .keptBytes(tenant.id())
                 .thenApply(kept -> bytes.filter(limit -> kept > limit)
                         .map(limit -> ("the tenant's deleted databases take %d MB, and the limit is %s: wait until some"

@@ -22,19 +22,19 @@ public record MigrationPoint(Sources sources, DatabaseRow database) {
     public static final String NAME = "spg99_each";
 
     /** Returns the source of a new branch or copy whose request names no moment. It is always the present. */
-    static CompletionStage<Source> awaitEnd(OperationServices services, DatabaseRow parent) {
-        MigrationPoint point = new MigrationPoint(services.sources(), parent);
-        Duration limit = services.requestTimeout().dividedBy(2);
+    static CompletionStage<Source> awaitEnd(Sources sources, Duration requestTimeout, DatabaseRow parent) {
+        MigrationPoint point = new MigrationPoint(sources, parent);
+        Duration limit = requestTimeout.dividedBy(2);
         return point.wholePresent()
                 .thenCompose(present -> present.isPresent()
                         ? completedStage(present)
-                        : OperationServices.POLLS
+                        : OperationWaits.POLLS
                                 .poll(point::find, Optional::isEmpty, limit)
                                 .thenCompose(last -> point.wholePresent()))
                 .thenApply(present -> present.orElseThrow(point::refusal));
     }
 
-    /** Whether the database has this point, although a later timeline has replaced its state. */
+    /** Returns whether the database has this point, although a later timeline has replaced its state. */
     public CompletionStage<Boolean> isOutdated(Source present) {
         return find().thenApply(point ->
                 point.filter(found -> isOutdated(found, present)).isPresent());

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * Keeps a role that owns a database from ending the sessions of other roles there. As in PostgreSQL, it may end only
  * those of roles whose privileges it has. The tenant's user and API keys may end all sessions.
  */
-record OtherSessions(OperationServices services) {
+record OtherSessions(DatabaseClients gateways, SharedRoleRows sharedRoles) {
 
     /** A client that has just disconnected can still be listed for a moment. */
     private static final Duration LEAVING = Duration.ofMillis(500);
@@ -35,7 +35,7 @@ record OtherSessions(OperationServices services) {
         return requireMayEnd(caller, database).thenCompose(clients -> {
             CompletionStage<Void> ended = completedStage(null);
             for (ConnectedClient client : clients) {
-                ended = ended.thenCompose(before -> services.clients().end(client));
+                ended = ended.thenCompose(before -> gateways.end(client));
             }
             return ended;
         });
@@ -62,7 +62,7 @@ record OtherSessions(OperationServices services) {
     /** The idle clients of a sleeping database do not keep it in use, but a drop or a rename would end them. */
     CompletionStage<Void> requireUnusedByOthers(Caller caller, DatabaseSpec database) {
         return restricted(caller)
-                .map(session -> awaitOnlyOwn(session, database, OperationServices.CLIENTS_LIMIT)
+                .map(session -> awaitOnlyOwn(session, database, OperationWaits.CLIENTS_LIMIT)
                         .thenAccept(clients -> {
                             if (!clients.mayEndAll()) {
                                 throw SessionRules.inUse(database.name(), "Close its sessions first.");
@@ -72,8 +72,8 @@ record OtherSessions(OperationServices services) {
     }
 
     private CompletionStage<Clients> awaitOnlyOwn(Caller.Session caller, DatabaseSpec database, Duration limit) {
-        return OperationServices.POLLS.poll(
-                () -> services.clients().of(database).thenCompose(all -> check(caller, database, all)),
+        return OperationWaits.POLLS.poll(
+                () -> gateways.of(database).thenCompose(all -> check(caller, database, all)),
                 Clients::mayEndAll,
                 limit);
     }
@@ -84,10 +84,10 @@ record OtherSessions(OperationServices services) {
             return completedStage(new Clients(all, true));
         }
         Set<String> names = all.stream().map(client -> client.origin().role()).collect(Collectors.toSet());
-        SharedRoleRows roles = services.catalog().roles();
-        return roles.named(caller.database().spec().databaseId(), caller.role())
+        return sharedRoles
+                .named(caller.database().spec().databaseId(), caller.role())
                 .thenCombine(
-                        roles.named(database.databaseId(), List.copyOf(names)),
+                        sharedRoles.named(database.databaseId(), List.copyOf(names)),
                         (own, theirs) -> theirs.stream()
                                 .collect(Collectors.toMap(
                                         role -> role.name(),

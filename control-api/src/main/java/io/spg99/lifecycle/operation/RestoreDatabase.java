@@ -2,6 +2,8 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.KeyBranches;
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
@@ -15,7 +17,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Restores a database to a moment of its own history, or resets it from another database. */
-record RestoreDatabase(OperationServices services) {
+record RestoreDatabase(
+        Histories histories,
+        DatabaseReplies replies,
+        Targets targets,
+        Sources sources,
+        CatalogChecks checks,
+        BranchKeyRules branchKeys,
+        KeyBranches keyBranches) {
 
     private static final String AT = "at";
 
@@ -30,23 +39,21 @@ record RestoreDatabase(OperationServices services) {
         }
         request.from().ifPresent(from -> from.requireMayPrepare(key));
         request.at().ifPresent(at -> BranchKeyRules.requireField(key, AT));
-        return services.targets()
-                .find(caller, request.target(), Use.RESTORE)
+        return targets.find(caller, request.target(), Use.RESTORE)
                 .thenCompose(found -> request.from().isPresent()
-                        ? services.catalog()
-                                .keyBranches()
-                                .reopening(
-                                        found.id(),
-                                        () -> reset(key, found, request.from().get()))
+                        ? keyBranches.reopening(
+                                found.id(),
+                                () -> reset(key, found, request.from().get()))
                         : replace(
                                 found, found.row(), request.at().orElseThrow(), AT, source -> new Copy(source, true)));
     }
 
     private CompletionStage<Applied> reset(ApiKey key, Found found, From from) {
         CompletionStage<DatabaseRow> source = from.database().isPresent()
-                ? services.sources().named(found.tenant(), from)
-                : services.sources().parentOf(found.tenant(), found.row().shown());
-        return source.thenCompose(row -> BranchKeyRules.forReset(services.catalog(), key, found.row(), row, from)
+                ? sources.named(found.tenant(), from)
+                : sources.parentOf(found.tenant(), found.row().shown());
+        return source.thenCompose(row -> branchKeys
+                .forReset(key, found.row(), row, from)
                 .thenCompose(checked -> replace(found, row, checked.moment(), From.AT, checked::copyOf)));
     }
 
@@ -57,11 +64,11 @@ record RestoreDatabase(OperationServices services) {
         Checks.require(
                 action,
                 Protection.isOn(view.more()) ? List.of(new Fact.Protected(view.tenant(), view.name())) : List.of());
-        return services.sources().locate(action, from, moment, field).thenCompose(source -> {
+        return sources.locate(action, from, moment, field).thenCompose(source -> {
             Copy copy = copyOf.apply(source);
-            return Checks.requireInCatalog(action, services.catalog(), target.row())
-                    .thenCompose(complete -> services.histories().restore(target.id(), copy, List.of()))
-                    .thenCompose(services::applied)
+            return checks.require(action, target.row())
+                    .thenCompose(complete -> histories.restore(target.id(), copy, List.of()))
+                    .thenCompose(replies::applied)
                     .thenApply(applied -> applied.from(Sources.shown(source, moment)));
         });
     }

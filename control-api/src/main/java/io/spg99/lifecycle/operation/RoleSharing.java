@@ -6,13 +6,16 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRole;
 import io.spg99.compute.role.SharedRoles;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
+import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.role.RoleServers;
 import io.spg99.settings.DatabaseSetting;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -45,12 +48,29 @@ public final class RoleSharing {
             WHERE oid >= 16384 AND NOT rolsuper AND rolname <> session_user AND rolname !~ '^(spg99_|dropped_[0-9])'
             LIMIT %d""".formatted(MOST_OF_TEMPLATE + 1);
 
-    private final OperationServices services;
     private final SharedRoleRows rows;
+    private final SiblingRows siblings;
+    private final DatabaseRows databaseRows;
+    private final Targets targets;
+    private final OwnerStatements statements;
+    private final RoleServers roleServers;
+    private final OperationWaits waits;
 
-    RoleSharing(OperationServices services) {
-        this.services = services;
-        this.rows = services.catalog().roles();
+    RoleSharing(
+            SharedRoleRows rows,
+            SiblingRows siblings,
+            DatabaseRows databaseRows,
+            Targets targets,
+            OwnerStatements statements,
+            RoleServers roleServers,
+            OperationWaits waits) {
+        this.rows = rows;
+        this.siblings = siblings;
+        this.databaseRows = databaseRows;
+        this.targets = targets;
+        this.statements = statements;
+        this.roleServers = roleServers;
+        this.waits = waits;
     }
 
     /** Returns the shared roles with these names in a database, and first makes its own ones shared. It must be awake. */
@@ -82,8 +102,8 @@ public final class RoleSharing {
     }
 
     private CompletionStage<Void> sync(String databaseId, SharedRoles.Request request) {
-        return OperationServices.POLLS
-                .poll(() -> services.roleServers().sync(databaseId, request), synced -> synced, WRITER_LIMIT)
+        return OperationWaits.POLLS
+                .poll(() -> roleServers.sync(databaseId, request), synced -> synced, WRITER_LIMIT)
                 .thenAccept(synced -> {
                     if (!synced) {
                         throw Refused.unavailable(
@@ -94,7 +114,8 @@ public final class RoleSharing {
 
     /** Shares a database's own role if it has {@code CREATEDB}, which only that database knows. Wakes it. */
     public CompletionStage<Optional<SharedRole>> publishIfCreatesDatabases(Entry home, String role) {
-        return services.inDatabase(
+        return statements
+                .run(
                         home.tenant(),
                         home.spec(),
                         session -> session.hasRows("SELECT FROM pg_roles WHERE rolname = ? AND rolcreatedb", role))
@@ -104,19 +125,18 @@ public final class RoleSharing {
 
     /** Runs a query as the tenant's user. Wakes the database. */
     public CompletionStage<List<String>> read(Entry database, String query) {
-        return services.inDatabase(database.tenant(), database.spec(), session -> session.texts(query));
+        return statements.run(database.tenant(), database.spec(), session -> session.texts(query));
     }
 
     /** Whether a role or {@code public} has one of the privileges on a database, which needs that role. Wakes it. */
     public CompletionStage<Boolean> hasPrivilege(Entry database, String role, String privileges) {
-        return services.inDatabase(
-                database.tenant(), database.spec(), session -> session.hasRows("""
+        return statements.run(database.tenant(), database.spec(), session -> session.hasRows("""
                 SELECT FROM (SELECT rolname FROM pg_roles UNION ALL SELECT 'public') r
                 WHERE CASE WHEN rolname = ? THEN has_database_privilege(rolname, current_database(), ?) END""", role, privileges));
     }
 
     public CompletionStage<?> seenByAllGateways() {
-        return services.seenByAllGateways();
+        return waits.seenByAllGateways();
     }
 
     // ---- CREATE DATABASE and DROP DATABASE ----
@@ -129,8 +149,7 @@ public final class RoleSharing {
             return completedStage(null);
         }
         Entry source = template.get();
-        return services.targets()
-                .owns(session, source)
+        return targets.owns(session, source)
                 .thenCompose(owns -> owns || !source.attributes().template()
                         ? completedStage(owns)
                         : roleOf(session)
@@ -154,9 +173,8 @@ public final class RoleSharing {
     /** Returns the limits of the role's first database, which it must not escape by a login to another one. */
     CompletionStage<Limits> limitsOf(Caller.Session session) {
         return roleOf(session)
-                .thenCompose(
-                        role -> role.map(found -> services.catalog().siblings().withId(found.firstDatabaseId()))
-                                .orElseGet(() -> completedStage(Optional.empty())))
+                .thenCompose(role -> role.map(found -> siblings.withId(found.firstDatabaseId()))
+                        .orElseGet(() -> completedStage(Optional.empty())))
                 .thenApply(first -> first.map(entry -> entry.view().limits()).orElse(Limits.NONE));
     }
 
@@ -217,7 +235,7 @@ public final class RoleSharing {
             return completedStage(true);
         }
         session.shared().accept(shared);
-        return services.roleServers().refresh(session.tenant().pgUser());
+        return roleServers.refresh(session.tenant().pgUser());
     }
 
     CompletionStage<?> dropped(Caller.Session session, String databaseId) {
@@ -250,7 +268,7 @@ public final class RoleSharing {
                                 shared.size() == names.size() ? completedStage(null) : requireMayShare(callerId))
                         .thenCompose(may -> standIns(session, found, names)))
                 .thenCompose(standIns ->
-                        services.inDatabase(found.tenant(), found.row().spec(), other -> {
+                        statements.run(found.tenant(), found.row().spec(), other -> {
                             other.execute("BEGIN");
                             for (String sql : standIns) {
                                 other.execute(sql);
@@ -332,12 +350,10 @@ public final class RoleSharing {
         if (names.isEmpty()) {
             return completedStage(List.of());
         }
-        return services.catalog()
-                .siblings()
-                .withId(found.id())
+        return siblings.withId(found.id())
                 .thenCompose(entry -> entry.filter(Entry::ownPassword).isPresent()
                         ? completedStage(List.of())
-                        : services.inDatabase(
+                        : statements.run(
                                 found.tenant(),
                                 found.row().spec(),
                                 session -> session.texts(
@@ -351,22 +367,22 @@ public final class RoleSharing {
         List<String> ids = roles.stream().map(SharedRole::id).toList();
         return rows.share(found.id(), ids)
                 // This statement wakes the database again if it has fallen asleep meanwhile.
-                .thenCompose(shared ->
-                        services.inDatabase(found.tenant(), found.row().spec(), other -> other.hasRows("SELECT")))
+                .thenCompose(
+                        shared -> statements.run(found.tenant(), found.row().spec(), other -> other.hasRows("SELECT")))
                 .thenCompose(awake -> sync(found.id(), SharedRoles.Request.NONE))
                 .thenCompose(applied -> execute(session, found, sql))
                 .exceptionallyCompose(failure -> rows.unshare(found.id(), ids)
-                        .thenCompose(undone ->
-                                services.roleServers().refresh(session.tenant().pgUser()))
+                        .thenCompose(
+                                undone -> roleServers.refresh(session.tenant().pgUser()))
                         .thenCompose(applied -> CompletableFuture.failedStage(failure)))
                 .thenCompose(done -> {
                     session.shared().accept(roles.stream().map(SharedRole::name).toList());
-                    return services.seenByAllGateways().thenApply(seen -> true);
+                    return waits.seenByAllGateways().thenApply(seen -> true);
                 });
     }
 
     private CompletionStage<Boolean> execute(Caller.Session caller, Found found, String sql) {
-        return services.inDatabase(found.tenant(), found.row().spec(), session -> {
+        return statements.run(found.tenant(), found.row().spec(), session -> {
             execute(caller, session, sql);
             return true;
         });
@@ -406,9 +422,9 @@ public final class RoleSharing {
                 ? requireNoCollision(found).thenApply(free -> List.of())
                 : rows.givenBySetting(found.id());
         return lost.thenCompose(names -> change.get().thenApply(applied -> applied.losing(losses(names))))
-                .thenCompose(applied -> services.roleServers()
+                .thenCompose(applied -> roleServers
                         .refresh(found.tenant().pgUser())
-                        .thenCompose(refreshed -> services.catalog().databases().knownToAllGateways())
+                        .thenCompose(refreshed -> databaseRows.knownToAllGateways())
                         .thenApply(known -> applied));
     }
 
@@ -433,9 +449,7 @@ public final class RoleSharing {
 
     private CompletionStage<Void> requireNoCollision(Found found, boolean sharesAll) {
         DatabaseSpec database = found.row().spec();
-        return services.catalog()
-                .siblings()
-                .withId(found.id())
+        return siblings.withId(found.id())
                 .thenCompose(entry -> {
                     if (entry.filter(Entry::ownPassword).isPresent()) {
                         throw inBranch();
@@ -444,7 +458,7 @@ public final class RoleSharing {
                 })
                 .thenCompose(names -> names.isEmpty() && !sharesAll
                         ? completedStage(List.<String>of())
-                        : services.inDatabase(found.tenant(), database, session -> {
+                        : statements.run(found.tenant(), database, session -> {
                             if (sharesAll && session.hasRows("SELECT FROM pg_roles OFFSET " + MOST_IN_POSTGRES)) {
                                 throw Refused.conflict("the database \"" + database.name() + "\" can share at most "
                                         + MOST_IN_POSTGRES + " roles: drop some first");

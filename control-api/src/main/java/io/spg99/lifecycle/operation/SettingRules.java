@@ -2,11 +2,13 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.lifecycle.catalog.AllowedAddressRows;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.UpgradeGate;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
@@ -31,7 +33,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Checks the settings that a request names against their declarations, and derives the others. */
-record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
+record SettingRules(
+        Function<DatabaseSetting, String> initialValue,
+        PostgresVersions versions,
+        AllowedAddressRows addresses,
+        UpgradeGate gate,
+        Optional<ApiKey> apiKey) {
 
     /** The settings of a new database. */
     record Initial(Profile size, Tunables tunables, List<String> addresses) {
@@ -53,7 +60,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
     }
 
     CompletionStage<Initial> forNew(Map<DatabaseSetting, String> named) {
-        return initial(named, services.initialValue());
+        return initial(named, initialValue);
     }
 
     /** For a database that gets the data of another one, whose jobs may still run there. */
@@ -62,16 +69,13 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
     }
 
     private String valueOfCopy(DatabaseSetting setting) {
-        return setting == DatabaseSetting.JOBS
-                ? "false"
-                : services.initialValue().apply(setting);
+        return setting == DatabaseSetting.JOBS ? "false" : initialValue.apply(setting);
     }
 
     CompletionStage<Initial> forBranch(Map<DatabaseSetting, String> named, DatabaseView parent) {
         named.forEach((setting, value) -> requireParentsValue(setting, parent, value));
         RoleSharing.requireOffInBranch(named);
-        return services.catalog()
-                .allowedAddresses()
+        return addresses
                 .of(parent.id())
                 .thenCompose(addresses -> initial(
                         named,
@@ -154,8 +158,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
         if (setting.type() instanceof LibraryNames) {
             LibraryNames.names(after).stream()
                     .filter(name -> !LibraryNames.names(before).contains(name))
-                    .flatMap(name ->
-                            LibraryNames.obstacle(name, services.versions().libraries()).stream())
+                    .flatMap(name -> LibraryNames.obstacle(name, versions.libraries()).stream())
                     .findFirst()
                     .ifPresent(obstacle -> {
                         throw Refused.badField(setting.field(), obstacle);
@@ -229,8 +232,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
             if (format.isPresent()
                     && !setting.defaultValue().equals(value)
                     && !unnamed.apply(setting).equals(value)) {
-                checked = checked.thenCompose(
-                        done -> services.gate().require(setting.field(), Format.numbered(format.get())));
+                checked = checked.thenCompose(done -> gate.require(setting.field(), Format.numbered(format.get())));
             }
         }
         return checked;

@@ -11,24 +11,20 @@ final class SlotLoss {
     private SlotLoss() {}
 
     /** This comes last before the operation begins. From then on, the database's actor watches for a first slot. */
-    static CompletionStage<Void> requireAccepted(OperationServices services, Found found, boolean dropsSlots) {
-        return services.databases()
-                .describe(found.id())
-                .thenCompose(services::applied)
-                .thenAccept(now -> {
-                    List<String> slots = now.view().readers().slots().stream()
-                            .map(SlotView::name)
-                            .toList();
-                    if (!dropsSlots && !slots.isEmpty()) {
-                        throw new Refused(
-                                        Refused.Kind.CONFLICT,
-                                        ("this would drop the database's replication slots (%s) with their unread changes: drop them"
-                                                        + " when their consumers are done, or accept the loss with field \"%s\"")
-                                                .formatted(String.join(", ", slots), Change.DROP_SLOTS),
-                                        Map.of("slots", slots),
-                                        Refused.Words.NONE)
-                                .mentioning(Change.DROP_SLOTS);
-                    }
-                });
+    static CompletionStage<Void> requireAccepted(DatabaseReplies replies, Found found, boolean dropsSlots) {
+        return replies.current(found.id()).thenAccept(now -> {
+            List<String> slots =
+                    now.view().readers().slots().stream().map(SlotView::name).toList();
+            if (!dropsSlots && !slots.isEmpty()) {
+                throw new Refused(
+                                Refused.Kind.CONFLICT,
+                                ("this would drop the database's replication slots (%s) with their unread changes: drop them"
+                                                + " when their consumers are done, or accept the loss with field \"%s\"")
+                                        .formatted(String.join(", ", slots), Change.DROP_SLOTS),
+                                Map.of("slots", slots),
+                                Refused.Words.NONE)
+                        .mentioning(Change.DROP_SLOTS);
+            }
+        });
     }
 }

@@ -1,7 +1,8 @@
 package io.spg99.lifecycle.operation;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -24,7 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Finds the database and the moment that a branch or a restore is made from. */
-public record Sources(Catalog catalog, Histories histories) {
+public record Sources(DatabaseRows rows, ImportRows imports, Histories histories) {
 
     /** Follows the name of a field that takes a moment. */
     public static final String MOMENT_RULE =
@@ -36,8 +37,7 @@ public record Sources(Catalog catalog, Histories histories) {
     /** Returns the database that {@code from} names. */
     CompletionStage<DatabaseRow> named(Tenant tenant, From from) {
         String name = from.databaseIn(tenant);
-        return catalog.databases()
-                .find(tenant.id(), name)
+        return rows.find(tenant.id(), name)
                 .thenApply(row -> row.orElseThrow(() -> Refused.notFound("the database \"" + name
                                 + "\" does not exist in this tenant: GET …/dbs lists its databases")
                         .mentioning("GET …/dbs")));
@@ -50,8 +50,7 @@ public record Sources(Catalog catalog, Histories histories) {
         String id = history.parentId()
                 .orElseThrow(() ->
                         Refused.conflict("\"" + branch.name() + "\" is not a branch, so it has no parent" + advice));
-        return catalog.databases()
-                .find(tenant.id(), id)
+        return rows.find(tenant.id(), id)
                 .thenApply(row -> row.filter(found -> found.spec().databaseId().equals(id))
                         .orElseThrow(() -> Refused.conflict("the parent \""
                                 + history.parent().orElse(id) + "\" of this branch was deleted" + advice)));
@@ -59,8 +58,7 @@ public record Sources(Catalog catalog, Histories histories) {
 
     /** Returns the id of the database with this name or id. If there is none, it returns the name. */
     public CompletionStage<String> idOrName(Tenant tenant, String nameOrId) {
-        return catalog.databases()
-                .find(tenant.id(), nameOrId)
+        return rows.find(tenant.id(), nameOrId)
                 .thenApply(row -> row.map(found -> found.spec().databaseId()).orElse(nameOrId));
     }
 
@@ -85,7 +83,8 @@ public record Sources(Catalog catalog, Histories histories) {
      * @param field the field of the request that has the moment
      */
     public CompletionStage<Source> locate(Action action, DatabaseRow database, Moment moment, String field) {
-        return Checks.requireInCatalog(action, catalog, database)
+        return new CatalogChecks(rows, imports)
+                .require(action, database)
                 .thenCompose(complete -> histories.locate(database.spec().databaseId(), moment))
                 .thenCompose(reply -> switch (reply) {
                     case HistoryReply.NoSuchPoint none ->

@@ -3,24 +3,32 @@ package io.spg99.lifecycle.operation;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.DeletedRows;
+import io.spg99.lifecycle.catalog.SharedRoleRows;
+import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.Tenants;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Finds the tenant and the database that a request names, and checks that its caller may use them. */
-public record Targets(Catalog catalog) {
+public record Targets(
+        Tenants tenants,
+        DatabaseRows rows,
+        DeletedRows deletedRows,
+        SiblingRows siblings,
+        SharedRoleRows sharedRoles,
+        BranchKeyRules branchKeys) {
 
     /** Fails in the same way if the tenant does not exist and if the caller does not see it. */
     public CompletionStage<Tenant> tenant(Caller caller, String nameOrId) {
         CompletionStage<Optional<Tenant>> found = switch (caller) {
             case Caller.Key holder ->
-                catalog.tenants()
-                        .find(nameOrId)
+                tenants.find(nameOrId)
                         .thenApply(any -> any.filter(tenant -> holder.key().sees(tenant.id())));
             case Caller.Session session -> ifNamed(session.tenant(), nameOrId);
             case Caller.FirstLogin login -> ifNamed(login.widest().tenant(), nameOrId);
@@ -35,8 +43,8 @@ public record Targets(Catalog catalog) {
     /** Fails unless the caller may get at the database's contents. */
     public CompletionStage<Found> contents(Caller.Key caller, Target target) {
         return find(caller, target, Use.READ)
-                .thenCompose(found -> BranchKeyRules.requireCurrent(catalog, caller.key(), found.row())
-                        .thenApply(current -> found));
+                .thenCompose(found ->
+                        branchKeys.requireCurrent(caller.key(), found.row()).thenApply(current -> found));
     }
 
     /** A branch key also finds a branch that lacks the required script, so this is for uses that reveal no contents. */
@@ -54,9 +62,8 @@ public record Targets(Catalog catalog) {
     }
 
     private CompletionStage<Optional<DatabaseRow>> visible(ApiKey key, Tenant tenant, String nameOrId, Use use) {
-        return catalog.databases()
-                .find(tenant.id(), nameOrId)
-                .thenCompose(row -> BranchKeyRules.visible(catalog, key, row))
+        return rows.find(tenant.id(), nameOrId)
+                .thenCompose(row -> branchKeys.visible(key, row))
                 .thenApply(row -> {
                     row.ifPresent(seen -> Rights.requireUnprotected(seen.shown(), use));
                     return row;
@@ -65,7 +72,7 @@ public record Targets(Catalog catalog) {
 
     /** A database that is being deleted exists only for a statement that drops it, which then waits. */
     private CompletionStage<Optional<DatabaseRow>> sibling(Caller.Session session, String name, Use use) {
-        return catalog.siblings().named(session.tenant().id(), name).thenCompose(found -> {
+        return siblings.named(session.tenant().id(), name).thenCompose(found -> {
             Optional<Entry> present = found.filter(entry -> !SessionRules.isBeingDeleted(entry.row()));
             return requireOwner(session, name, use, present).thenApply(owns -> {
                 present.ifPresent(entry -> SessionRules.require(session, entry, use));
@@ -79,7 +86,7 @@ public record Targets(Catalog catalog) {
         return database.map(entry -> isOwnFlag(session, name, use) ? completedStage(true) : owns(session, entry))
                 .orElseGet(() -> session.createsDatabases()
                         ? completedStage(true)
-                        : catalog.roles()
+                        : sharedRoles
                                 .named(session.database().spec().databaseId(), session.role())
                                 .thenApply(Optional::isPresent))
                 .thenAccept(owns -> {
@@ -100,10 +107,10 @@ public record Targets(Catalog catalog) {
             return completedStage(true);
         }
         String id = database.spec().databaseId();
-        return catalog.roles()
+        return sharedRoles
                 .named(session.database().spec().databaseId(), session.role())
                 .thenCombine(
-                        catalog.roles().owners(List.of(id)),
+                        sharedRoles.owners(List.of(id)),
                         (role, owners) -> SessionRules.owns(role, Optional.ofNullable(owners.get(id))));
     }
 
@@ -114,7 +121,7 @@ public record Targets(Catalog catalog) {
                 Optional.of(target.tenant()),
                 Optional.of(target.database()),
                 Optional.empty());
-        return catalog.deleted().list(named, 1, 0).thenApply(page -> {
+        return deletedRows.list(named, 1, 0).thenApply(page -> {
             Optional<DatabaseRow> found = page.items().stream().findFirst();
             found.map(DatabaseRow::spec)
                     .ifPresent(

@@ -1,30 +1,31 @@
 package io.spg99.lifecycle.operation;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.DeletedRows;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.operation.DatabaseOperations.Undelete;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Brings a deleted database back, and its tenant if that was deleted too. */
-record UndeleteDatabase(OperationServices services) {
+record UndeleteDatabase(
+        Databases databases, DatabaseReplies replies, DatabaseRows rows, DeletedRows deletedRows, Targets targets) {
 
     private static final String TENANT = "tenant";
 
     CompletionStage<Applied> undelete(Caller caller, Undelete request) {
         Rights.require(caller, Use.UNDELETE);
-        return services.targets()
-                .lastDeleted(caller, request.target())
+        return targets.lastDeleted(caller, request.target())
                 .thenCompose(found -> found.map(row -> undelete(caller, request, row))
                         .orElseGet(() -> explainAbsence(caller, request.target())));
     }
 
     private CompletionStage<Applied> explainAbsence(Caller caller, Target target) {
-        return services.targets()
-                .lookUp(caller, target, Use.READ)
+        return targets.lookUp(caller, target, Use.READ)
                 .exceptionally(noTenant -> Optional.empty())
                 .thenApply(existing -> {
                     if (existing.isEmpty()) {
@@ -53,14 +54,13 @@ record UndeleteDatabase(OperationServices services) {
             throw Refused.badField(
                     TENANT, "the database's tenant exists, and keeps its name: leave out field \"tenant\"");
         }
-        Catalog catalog = services.catalog();
-        return catalog.deleted()
+        return deletedRows
                 .undelete(row, names)
-                .thenCompose(listed -> services.databases()
+                .thenCompose(listed -> databases
                         .undelete(names, row.deletedAt().orElseThrow())
                         .exceptionally(failure -> new DatabaseReply.Unavailable("the database does not answer"))
-                        .thenCombine(catalog.databases().knownToAllGateways(), (reply, known) -> reply))
-                .thenCompose(reply -> services.applied(
+                        .thenCombine(rows.knownToAllGateways(), (reply, known) -> reply))
+                .thenCompose(reply -> replies.applied(
                         reply instanceof DatabaseReply.Unavailable later
                                 ? new DatabaseReply.Unavailable(
                                         "the database is listed again, and the platform completes the undelete within a minute: "

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -29,7 +30,20 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** Collects the facts about one upgrade from the nodes, the catalog and the database, which it wakes. It changes nothing. */
-record UpgradeCheck(OperationServices services, Found found, DatabaseView view, PostgresMajor to) {
+record UpgradeCheck(
+        PostgresVersions versions,
+        ImportRows imports,
+        Histories histories,
+        OwnerStatements statements,
+        Duration requestTimeout,
+        Found found,
+        DatabaseView view,
+        PostgresMajor to) {
+
+    @FunctionalInterface
+    interface Factory {
+        UpgradeCheck of(Found found, DatabaseView view, PostgresMajor to);
+    }
 
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 200";
     private static final String SUBSCRIPTIONS = "SELECT subname FROM pg_subscription ORDER BY 1 LIMIT 200";
@@ -41,12 +55,9 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
         if (view.postgresVersion() == to.number()) {
             return named.isEmpty() || named.equals(view.history().postgresBuild())
                     ? completedStage(report(view.history().postgresBuild(), ofState()))
-                    : services.versions()
-                            .installed()
-                            .get()
-                            .thenApply(installed -> report(named, ofBuildChange(installed, named)));
+                    : versions.installed().get().thenApply(installed -> report(named, ofBuildChange(installed, named)));
         }
-        return services.versions().installed().get().thenCompose(installed -> {
+        return versions.installed().get().thenCompose(installed -> {
             Optional<String> build = installed.choose(to, named);
             return ofDatabase(installed, build)
                     .thenApply(facts -> report(build, concat(ofNodes(installed, named), facts)));
@@ -117,12 +128,12 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
     }
 
     private CompletionStage<List<Fact>> ofDatabase(InstalledBuilds installed, Optional<String> build) {
-        return services.catalog().imports().of(found.id()).thenCompose(mark -> {
+        return imports.of(found.id()).thenCompose(mark -> {
             List<Fact> closed = mark.isPresent() ? List.of(new Fact.UnfinishedImport(view.name())) : ofState();
             if (!closed.isEmpty()) {
                 return completedStage(closed);
             }
-            CompletionStage<List<Fact>> contents = services.inDatabase(
+            CompletionStage<List<Fact>> contents = statements.run(
                     found.tenant(), found.row().spec(), session -> ofContents(session, installed, build));
             return orObstacle("history", ofHistory())
                     .thenCombine(orObstacle("contents", contents), UpgradeCheck::concat);
@@ -131,7 +142,6 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
 
     /** The listing shows that a Pageserver can read the database in object storage. */
     private CompletionStage<List<Fact>> ofHistory() {
-        Histories histories = services.histories();
         return histories
                 .show(found.id(), Optional.empty(), 1)
                 .thenCombine(
@@ -179,7 +189,7 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
 
     /** What was not checked must not look as if it had passed. The limit leaves the request time to begin the upgrade. */
     private CompletionStage<List<Fact>> orObstacle(String what, CompletionStage<List<Fact>> step) {
-        Duration limit = services.requestTimeout().dividedBy(2);
+        Duration limit = requestTimeout.dividedBy(2);
         return step.toCompletableFuture()
                 .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {

@@ -2,10 +2,12 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.operation.DatabaseOperations.Upgrade;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.util.List;
@@ -14,22 +16,29 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Moves a database to a higher major version of PostgreSQL, if {@link UpgradeCheck} finds no obstacle. */
-record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperations.Upgrade request) {
+record UpgradeDatabase(
+        Histories histories,
+        DatabaseReplies replies,
+        Targets targets,
+        Sources sources,
+        UpgradeCheck.Factory upgradeChecks,
+        UpgradeTrial trials) {
 
-    CompletionStage<UpgradeReport> checkWithoutTrial() {
-        return prepare(false).thenCompose(check -> check.run(request.to().build()));
+    CompletionStage<UpgradeReport> checkWithoutTrial(Caller caller, Upgrade request) {
+        return prepare(caller, request, false)
+                .thenCompose(check -> check.run(request.to().build()));
     }
 
     /** This also checks a change of build within the database's version. */
-    CompletionStage<UpgradeReport> check(Optional<String> trialId) {
+    CompletionStage<UpgradeReport> check(Caller caller, Upgrade request, Optional<String> trialId) {
         long begun = System.nanoTime();
-        return prepare(true)
+        return prepare(caller, request, true)
                 .thenCompose(check -> check.run(request.to().build())
-                        .thenCompose(report -> new UpgradeTrial(services, check, begun).addTo(report, trialId)));
+                        .thenCompose(report -> trials.addTo(report, check, trialId, begun)));
     }
 
-    CompletionStage<Applied> upgrade() {
-        return prepare(false)
+    CompletionStage<Applied> upgrade(Caller caller, Upgrade request) {
+        return prepare(caller, request, false)
                 .thenCompose(check -> check.run(request.to().build()).thenCompose(report -> {
                     List<String> obstacles = report.obstacles();
                     if (!obstacles.isEmpty()) {
@@ -43,34 +52,29 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                     }
                     return report.fromVersion() == report.postgresVersion()
                             ? completedStage(Applied.of(check.view()))
-                            : begin(check, report);
+                            : begin(request, check, report);
                 }));
     }
 
-    private CompletionStage<UpgradeCheck> prepare(boolean admitsBuildChange) {
+    private CompletionStage<UpgradeCheck> prepare(Caller caller, Upgrade request, boolean admitsBuildChange) {
         Rights.require(caller, Use.UPGRADE);
-        return services.targets()
-                .find(caller, request.target(), Use.UPGRADE)
-                .thenCompose(found -> services.databases()
-                        .describe(found.id())
-                        .thenCompose(services::applied)
-                        .thenApply(now -> {
-                            PostgresMajor to = request.to()
-                                    .version()
-                                    .orElseThrow(() -> Refused.badField(
-                                            PostgresChoice.VERSION,
-                                            "field \"" + PostgresChoice.VERSION + "\" is missing"));
-                            if (to.number() <= now.view().postgresVersion()) {
-                                PostgresChoice.requireVersionOf(now.view(), to);
-                                if (!admitsBuildChange) {
-                                    requireSameBuild(now.view(), to);
-                                }
-                            }
-                            return new UpgradeCheck(services, found, now.view(), to);
-                        }));
+        return targets.find(caller, request.target(), Use.UPGRADE)
+                .thenCompose(found -> replies.current(found.id()).thenApply(now -> {
+                    PostgresMajor to = request.to()
+                            .version()
+                            .orElseThrow(() -> Refused.badField(
+                                    PostgresChoice.VERSION, "field \"" + PostgresChoice.VERSION + "\" is missing"));
+                    if (to.number() <= now.view().postgresVersion()) {
+                        PostgresChoice.requireVersionOf(now.view(), to);
+                        if (!admitsBuildChange) {
+                            requireSameBuild(request, now.view(), to);
+                        }
+                    }
+                    return upgradeChecks.of(found, now.view(), to);
+                }));
     }
 
-    private void requireSameBuild(DatabaseView view, PostgresMajor to) {
+    private static void requireSameBuild(Upgrade request, DatabaseView view, PostgresMajor to) {
         Optional<String> build = request.to().build();
         if (build.isPresent() && !build.equals(view.history().postgresBuild())) {
             throw Refused.conflict(
@@ -79,20 +83,18 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
         }
     }
 
-    private CompletionStage<Applied> begin(UpgradeCheck check, UpgradeReport report) {
+    private CompletionStage<Applied> begin(Upgrade request, UpgradeCheck check, UpgradeReport report) {
         // The record of the operation names all other losses.
         List<Loss> tables = report.losses().stream()
                 .filter(loss -> loss.kind().equals("unlogged_table"))
                 .toList();
-        return services.sources()
-                .locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
-                .thenCompose(source -> SlotLoss.requireAccepted(services, check.found(), request.dropsSlots())
-                        .thenCompose(accepted -> services.histories()
-                                .restore(
-                                        check.found().id(),
-                                        new Copy(source, true, report.postgresBuild()).withMaxPause(request.maxPause()),
-                                        List.of())))
-                .thenCompose(services::applied)
+        return sources.locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
+                .thenCompose(source -> SlotLoss.requireAccepted(replies, check.found(), request.dropsSlots())
+                        .thenCompose(accepted -> histories.restore(
+                                check.found().id(),
+                                new Copy(source, true, report.postgresBuild()).withMaxPause(request.maxPause()),
+                                List.of())))
+                .thenCompose(replies::applied)
                 .thenApply(applied -> applied.losing(tables));
     }
 }

@@ -2,6 +2,8 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.preflight.Action;
@@ -12,21 +14,24 @@ import java.util.concurrent.CompletionStage;
 /**
  * Completes a check that has found no obstacle with a trial on a hidden branch. A trial that takes longer than the request
  * goes on, and the caller asks again with its ID.
- *
- * @param begunNanos the {@link System#nanoTime} at which the request has begun
  */
-record UpgradeTrial(OperationServices services, UpgradeCheck check, long begunNanos) {
+record UpgradeTrial(Sources sources, Histories histories, Secrets secrets, Duration requestTimeout) {
 
-    /** @param continued the ID of the trial that an earlier request has begun */
-    CompletionStage<UpgradeReport> addTo(UpgradeReport report, Optional<String> continued) {
+    /**
+     * @param continued the ID of the trial that an earlier request has begun
+     * @param begunNanos the {@link System#nanoTime} at which this request has begun
+     */
+    CompletionStage<UpgradeReport> addTo(
+            UpgradeReport report, UpgradeCheck check, Optional<String> continued, long begunNanos) {
         if (!report.obstacles().isEmpty()
                 || report.postgresBuild().equals(check.view().history().postgresBuild())) {
             return completedStage(report);
         }
-        String id = continued.orElseGet(services.secrets()::id);
-        CompletionStage<HistoryReply> first = continued.isPresent() ? ask(id) : begin(id, report.postgresBuild());
+        String id = continued.orElseGet(secrets::id);
+        CompletionStage<HistoryReply> first =
+                continued.isPresent() ? ask(check, id) : begin(check, id, report.postgresBuild());
         return first.thenCompose(reply -> isRunning(reply)
-                        ? OperationServices.POLLS.poll(() -> ask(id), now -> !isRunning(now), timeLeft())
+                        ? OperationWaits.POLLS.poll(() -> ask(check, id), now -> !isRunning(now), timeLeft(begunNanos))
                         : completedStage(reply))
                 .thenApply(reply -> switch (reply) {
                     case HistoryReply.Tried tried ->
@@ -38,14 +43,13 @@ record UpgradeTrial(OperationServices services, UpgradeCheck check, long begunNa
     }
 
     /** Locating the present brings all commits into the archive, which the trial reads. */
-    private CompletionStage<HistoryReply> begin(String id, Optional<String> build) {
-        return services.sources()
-                .locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
-                .thenCompose(source -> services.histories().trial(check.found().id(), id, build));
+    private CompletionStage<HistoryReply> begin(UpgradeCheck check, String id, Optional<String> build) {
+        return sources.locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
+                .thenCompose(source -> histories.trial(check.found().id(), id, build));
     }
 
-    private CompletionStage<HistoryReply> ask(String id) {
-        return services.histories().trial(check.found().id(), id, Optional.empty());
+    private CompletionStage<HistoryReply> ask(UpgradeCheck check, String id) {
+        return histories.trial(check.found().id(), id, Optional.empty());
     }
 
     private static boolean isRunning(HistoryReply reply) {
@@ -53,8 +57,8 @@ record UpgradeTrial(OperationServices services, UpgradeCheck check, long begunNa
     }
 
     /** The answer must come well before the request's own limit. */
-    private Duration timeLeft() {
-        long allowed = services.requestTimeout().toNanos() / 4 * 3;
+    private Duration timeLeft(long begunNanos) {
+        long allowed = requestTimeout.toNanos() / 4 * 3;
         return Duration.ofNanos(Math.max(0, allowed - (System.nanoTime() - begunNanos)));
     }
 }

@@ -8,6 +8,7 @@ import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
+import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.operation.RoleSharing;
@@ -23,7 +24,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Answers the requests that are about roles, and that change no database. */
-record RoleRequests(SiblingContext context) {
+record RoleRequests(SiblingRows siblings, SharedRoleRows rows, TenantApi api, boolean enabled) {
 
     private static final String DUPLICATE_OBJECT = "42710";
 
@@ -39,12 +40,8 @@ record RoleRequests(SiblingContext context) {
                        rolvaliduntil, rolreplication, rolbypassrls
                 FROM pg_roles WHERE oid >= 16384 AND rolname <> session_user ORDER BY oid LIMIT 10000) r""";
 
-    private SharedRoleRows rows() {
-        return context.catalog().roles();
-    }
-
     private RoleSharing sharing() {
-        return context.api().operations().roles();
+        return api.operations().roles();
     }
 
     static SiblingAnswer notice(List<String> roles, String database) {
@@ -57,7 +54,7 @@ record RoleRequests(SiblingContext context) {
     /** The server has found the role. For a change, it has checked that the session may make it. */
     CompletionStage<SiblingAnswer> check(SiblingRequest request, Entry database) {
         String name = request.option("name").orElseThrow();
-        return rows().named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
+        return rows.named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
                 .orElseThrow()) {
             case "replace" ->
                 received(database, name, role)
@@ -82,8 +79,7 @@ record RoleRequests(SiblingContext context) {
     /** Wakes the other database. A standard one that does not exist yet gives no role a privilege. */
     private CompletionStage<SiblingAnswer> hasPrivilege(SiblingRequest request, Entry caller, String role) {
         String privileges = request.option("privileges").orElseThrow();
-        return context.rows()
-                .named(caller.tenant().id(), request.database())
+        return siblings.named(caller.tenant().id(), request.database())
                 .thenCompose(found -> found.map(other -> requireMayAsk(request, caller, other)
                                 .thenCompose(may -> sharing().hasPrivilege(other, role, privileges)))
                         .orElseGet(() -> completedStage(false)))
@@ -93,15 +89,13 @@ record RoleRequests(SiblingContext context) {
     /** A role may ask only the databases that have it. */
     private CompletionStage<Void> requireMayAsk(SiblingRequest request, Entry caller, Entry other) {
         return request.option(SiblingRequest.AS_ROLE)
-                .map(name -> rows().named(caller.spec().databaseId(), name)
+                .map(name -> rows.named(caller.spec().databaseId(), name)
                         .thenCompose(role -> role.map(
-                                        shared -> rows().isIn(other.spec().databaseId(), shared.id()))
+                                        shared -> rows.isIn(other.spec().databaseId(), shared.id()))
                                 .orElseGet(() -> completedStage(false))))
                 .orElseGet(() -> completedStage(true))
                 .thenAccept(visible -> {
-                    if (!visible
-                            || !context.enabled()
-                            || SessionRules.whyAlone(caller).isPresent()) {
+                    if (!visible || !enabled || SessionRules.whyAlone(caller).isPresent()) {
                         throw Refusal.unknown(request.database());
                     }
                     if (!canRead(caller, other)) {
@@ -123,7 +117,7 @@ record RoleRequests(SiblingContext context) {
 
     /** A script that drops a database and builds it again also creates the roles that the new one has inherited. */
     private CompletionStage<SiblingAnswer> reuse(SharedRole role) {
-        return context.rows().withId(role.firstDatabaseId()).thenApply(first -> {
+        return siblings.withId(role.firstDatabaseId()).thenApply(first -> {
             if (first.isPresent()) {
                 throw exists(role.name(), Optional.of(role));
             }
@@ -143,7 +137,7 @@ record RoleRequests(SiblingContext context) {
 
     /** The server knows best about its own database, whose owner the session's transaction may have changed. */
     private CompletionStage<List<String>> othersOwnedBy(Entry database, SharedRole role) {
-        return rows().ownedBy(role.id())
+        return rows.ownedBy(role.id())
                 .thenApply(owned -> owned.stream()
                         .filter(name -> !name.equals(database.spec().name()))
                         .toList());
@@ -152,7 +146,7 @@ record RoleRequests(SiblingContext context) {
     private CompletionStage<Boolean> sharesAll(Entry database) {
         return Boolean.parseBoolean(
                         DatabaseSetting.SHARED_ROLES.valueIn(database.view().more()))
-                ? rows().isSource(database.spec().databaseId())
+                ? rows.isSource(database.spec().databaseId())
                 : completedStage(false);
     }
 
@@ -192,7 +186,7 @@ record RoleRequests(SiblingContext context) {
 
     /** The role would otherwise take the place of the other one in each database that has both. */
     private CompletionStage<SiblingAnswer> rename(Entry database, String to) {
-        return rows().isNameTakenElsewhere(database.spec(), to).thenApply(taken -> {
+        return rows.isNameTakenElsewhere(database.spec(), to).thenApply(taken -> {
             if (taken) {
                 throw new Refusal(
                         DUPLICATE_OBJECT, "role \"" + to + "\" already exists", "It is a shared role of the tenant.");
@@ -210,14 +204,13 @@ record RoleRequests(SiblingContext context) {
     CompletionStage<SiblingAnswer> visit(SiblingRequest request, Supplier<CompletionStage<SiblingAnswer>> create) {
         String role = request.option(SiblingRequest.AS_ROLE).orElseThrow();
         String verifier = request.option("verifier").orElseThrow();
-        return rows().proved(request.caller(), role, verifier)
-                .thenCompose(shared -> shared.isPresent() || !context.enabled()
-                        ? completedStage(shared)
-                        : publish(request, role, verifier))
+        return rows.proved(request.caller(), role, verifier)
+                .thenCompose(shared ->
+                        shared.isPresent() || !enabled ? completedStage(shared) : publish(request, role, verifier))
                 .thenCompose(shared -> shared.filter(found -> found.definition().is("createdb"))
                                 .isEmpty()
                         ? completedStage(SiblingAnswer.DONE)
-                        : rows().hasPostgres(request.caller())
+                        : rows.hasPostgres(request.caller())
                                 .thenCompose(exists -> exists
                                         ? sharing().seenByAllGateways().thenApply(seen -> SiblingAnswer.DONE)
                                         : create.get()));
@@ -226,8 +219,8 @@ record RoleRequests(SiblingContext context) {
     private CompletionStage<Optional<SharedRole>> publish(SiblingRequest request, String role, String verifier) {
         AddressRanges client =
                 AddressRanges.parse(request.option("client").stream().toList());
-        return rows().homeOf(request.caller(), role, verifier)
-                .thenCompose(id -> id.map(context.rows()::withId).orElseGet(() -> completedStage(Optional.empty())))
+        return rows.homeOf(request.caller(), role, verifier)
+                .thenCompose(id -> id.map(siblings::withId).orElseGet(() -> completedStage(Optional.empty())))
                 .thenCompose(home -> home.filter(entry -> SessionRules.whyAlone(entry)
                                         .isEmpty()
                                 && AddressRanges.parse(entry.addresses()).allowsAllOf(client))
@@ -237,10 +230,10 @@ record RoleRequests(SiblingContext context) {
 
     /** Returns the roles of all databases that the caller may reach. Of several with one name, it has the first. */
     CompletionStage<SiblingAnswer> listOthers(Entry caller) {
-        if (!context.enabled() || SessionRules.whyAlone(caller).isPresent()) {
+        if (!enabled || SessionRules.whyAlone(caller).isPresent()) {
             return completedStage(SiblingAnswer.ofRoles("[]", Optional.empty()));
         }
-        return context.rows().page(caller.spec(), "", MOST_DATABASES + 1).thenCompose(all -> {
+        return siblings.page(caller.spec(), "", MOST_DATABASES + 1).thenCompose(all -> {
             CompletionStage<Listed> listed = completedStage(new Listed(all.size() <= MOST_DATABASES));
             for (Entry other : all.size() <= MOST_DATABASES ? all : List.<Entry>of()) {
                 if (!other.spec().databaseId().equals(caller.spec().databaseId()) && canRead(caller, other)) {

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.catalog.MaintenanceDatabases;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.catalog.Tenants;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.operation.Audit;
@@ -32,18 +33,30 @@ import java.util.function.Supplier;
 /** Finds the database that has made a request, and runs the request as an operation of that database's session. */
 public final class SiblingStatements {
 
+    public static final String SETTING = "spg99.lifecycle.databases-by-sql";
+
     /** So many siblings fit into one message between nodes. */
     static final int PAGE = 500;
 
     private static final String TURNED_OFF = "The operator has turned off the management of databases by SQL.";
     private static final String USE_THE_API = "Use the API or 'spg99 db': POST /v2/tenants/{tenant}/dbs creates one.";
 
-    private final SiblingContext context;
+    private final SiblingRows siblings;
+    private final SharedRoleRows sharedRoles;
+    private final Tenants tenants;
+    private final TenantApi api;
+    private final boolean enabled;
     private final RoleRequests roles;
 
-    public SiblingStatements(SiblingContext context) {
-        this.context = context;
-        this.roles = new RoleRequests(context);
+    /** @param enabled whether the operator lets SQL manage databases */
+    public SiblingStatements(
+            SiblingRows siblings, SharedRoleRows sharedRoles, Tenants tenants, TenantApi api, boolean enabled) {
+        this.siblings = siblings;
+        this.sharedRoles = sharedRoles;
+        this.tenants = tenants;
+        this.api = api;
+        this.enabled = enabled;
+        this.roles = new RoleRequests(siblings, sharedRoles, api, enabled);
     }
 
     /** The result never fails. */
@@ -53,8 +66,7 @@ public final class SiblingStatements {
                         ? request.has(SiblingRequest.AS_ROLE)
                                 ? roles.visit(request, () -> open(request))
                                 : open(request)
-                        : context.rows()
-                                .withId(request.caller())
+                        : siblings.withId(request.caller())
                                 .thenCompose(caller -> caller.map(found -> answer(request, found, repeated))
                                         .orElseGet(() -> withoutCaller(request))))
                 .exceptionally(failure -> Refusal.of(failure).answer());
@@ -72,10 +84,10 @@ public final class SiblingStatements {
     /** Creates {@code postgres} or {@code template1}, if one of the tenant's databases allows the client's address. */
     private CompletionStage<SiblingAnswer> open(SiblingRequest request) {
         String name = request.database();
-        if (!context.enabled()) {
+        if (!enabled) {
             throw Refusal.unknown(name);
         }
-        return context.rows().widest(request.caller()).thenCompose(found -> {
+        return siblings.widest(request.caller()).thenCompose(found -> {
             SiblingRows.Widest widest = found.filter(all -> AddressRanges.parse(all.addresses())
                             .allowsAllOf(AddressRanges.parse(
                                     request.option("client").stream().toList())))
@@ -86,8 +98,7 @@ public final class SiblingStatements {
 
     private CompletionStage<SiblingAnswer> createStandard(SiblingRows.Widest widest, String name, String cause) {
         Audit audit = audit(new TenantApi.Audited(Action.CREATE, cause, widest.tenant(), name, Map.of()));
-        return Statement.done(context.api()
-                .operations()
+        return Statement.done(api.operations()
                 .create(
                         new Caller.FirstLogin(widest, audit),
                         new NewDatabase(
@@ -109,7 +120,7 @@ public final class SiblingStatements {
                 || SessionRules.whyAlone(caller.database()).isPresent()) {
             return CompletableFuture.completedStage(true);
         }
-        return context.rows().named(caller.tenant().id(), name).thenCompose(found -> {
+        return siblings.named(caller.tenant().id(), name).thenCompose(found -> {
             if (found.isPresent()) {
                 return CompletableFuture.completedStage(SiblingAnswer.DONE);
             }
@@ -122,8 +133,7 @@ public final class SiblingStatements {
                                 "The platform provides the database \"" + name + "\".",
                                 "Leave the statement out."));
             }
-            return context.rows()
-                    .widest(caller.tenant().pgUser())
+            return siblings.widest(caller.tenant().pgUser())
                     .thenCompose(widest ->
                             createStandard(widest.orElseThrow(() -> Refusal.unknown(name)), name, "first statement"));
         });
@@ -165,7 +175,7 @@ public final class SiblingStatements {
                 && request.database().equals(database.spec().name())) {
             return refuseOwnRename(caller, request.option("to").orElseThrow());
         }
-        if (!context.enabled() && !setsOwnTemplateFlag(request, database)) {
+        if (!enabled && !setsOwnTemplateFlag(request, database)) {
             String verb = action == Action.CREATE ? "create" : action == Action.DELETE ? "drop" : "alter";
             return refuse(caller, Refusal.denied(verb, TURNED_OFF, USE_THE_API));
         }
@@ -177,9 +187,8 @@ public final class SiblingStatements {
 
     /** PostgreSQL reports a taken name first. A session that may not see the other databases learns none of their names. */
     private CompletionStage<SiblingAnswer> refuseOwnRename(Caller.Session caller, String to) {
-        boolean seesOthers =
-                context.enabled() && SessionRules.whyAlone(caller.database()).isEmpty();
-        return context.rows().named(caller.tenant().id(), to).thenCompose(holder -> {
+        boolean seesOthers = enabled && SessionRules.whyAlone(caller.database()).isEmpty();
+        return siblings.named(caller.tenant().id(), to).thenCompose(holder -> {
             boolean taken = StandardDatabases.NAMES.contains(to)
                     || to.equals(caller.database().spec().name())
                     || (seesOthers && holder.isPresent());
@@ -201,7 +210,7 @@ public final class SiblingStatements {
 
     private CompletionStage<SiblingAnswer> run(SiblingRequest request, Caller.Session caller) {
         try {
-            return new Statement(request, caller, context.api().operations()).run();
+            return new Statement(request, caller, api.operations()).run();
         } catch (Refusal ofAnOption) {
             return refuse(caller, ofAnOption);
         }
@@ -218,7 +227,7 @@ public final class SiblingStatements {
         return new Audit() {
             @Override
             public <T> CompletionStage<T> record(Supplier<CompletionStage<T>> operation) {
-                return context.api().record(entry, operation);
+                return api.record(entry, operation);
             }
         };
     }
@@ -242,7 +251,7 @@ public final class SiblingStatements {
     }
 
     private CompletionStage<SiblingAnswer> list(SiblingRequest request, Entry database) {
-        Optional<String> alone = context.enabled() ? SessionRules.whyAlone(database) : Optional.of(TURNED_OFF);
+        Optional<String> alone = enabled ? SessionRules.whyAlone(database) : Optional.of(TURNED_OFF);
         if (alone.isPresent()) {
             return CompletableFuture.completedStage(
                     SiblingAnswer.notice("the tenant's other databases are not listed", alone.get()));
@@ -250,7 +259,7 @@ public final class SiblingStatements {
         String tenantId = database.tenant().id();
         return stored(request, database)
                 .thenCombine(
-                        context.catalog().tenants().locales(List.of(tenantId)),
+                        tenants.locales(List.of(tenantId)),
                         (page, locales) -> SiblingAnswer.of(StandardDatabases.addTo(
                                 page,
                                 request.database(),
@@ -262,27 +271,24 @@ public final class SiblingStatements {
     private CompletionStage<List<Sibling>> stored(SiblingRequest request, Entry database) {
         Optional<String> name = request.option(SiblingRequest.AS_ROLE);
         if (name.isEmpty()) {
-            return context.rows()
-                    .page(database.spec(), request.database(), PAGE)
+            return siblings.page(database.spec(), request.database(), PAGE)
                     .thenCompose(page -> describe(page, owner -> true));
         }
-        return context.catalog()
-                .roles()
+        return sharedRoles
                 .named(database.spec().databaseId(), name.get())
                 .thenCompose(role -> role.isEmpty()
                         ? CompletableFuture.completedStage(List.<Sibling>of())
-                        : context.rows()
-                                .page(database.spec(), role.get().id(), request.database(), PAGE)
+                        : siblings.page(database.spec(), role.get().id(), request.database(), PAGE)
                                 .thenCompose(page -> describe(page, owner -> SessionRules.owns(role, owner))));
     }
 
     /** @param owns says whether the session has the rights of a database's owner */
     private CompletionStage<List<Sibling>> describe(List<Entry> page, Predicate<Optional<SharedRole>> owns) {
         List<String> ids = page.stream().map(entry -> entry.spec().databaseId()).toList();
-        SharedRoleRows rows = context.catalog().roles();
-        return rows.owners(ids)
+        return sharedRoles
+                .owners(ids)
                 .thenCombine(
-                        rows.unsharedOwners(ids),
+                        sharedRoles.unsharedOwners(ids),
                         (shared, unshared) -> page.stream()
                                 .map(entry -> {
                                     String id = entry.spec().databaseId();

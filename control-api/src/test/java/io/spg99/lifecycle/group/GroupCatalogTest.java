@@ -130,7 +130,7 @@ class GroupCatalogTest {
         DatabaseView view = DatabaseView.of(app, "stopped", Instant.now());
         LongOperation move = LongOperation.of("m1", LongOperation.Kind.MOVE, app, Optional.of("2"), Instant.now());
 
-        CompletableFuture<DatabaseReply> outcome = new MoveOutcomes(catalog)
+        CompletableFuture<DatabaseReply> outcome = new MoveOutcomes(catalog.databases(), catalog.operations())
                 .await(new DatabaseReply.Accepted(view, 4, Optional.of(move)))
                 .toCompletableFuture();
         Awaitility.await("the record")
@@ -175,10 +175,11 @@ class GroupCatalogTest {
                 Histories.class.getClassLoader(),
                 new Class<?>[] {Histories.class},
                 (proxy, method, arguments) -> fail("no database should move"));
-        kit.spawn(GroupDrainer.create(catalog, unused, watch, () -> {
-            clockReadings.incrementAndGet();
-            return now;
-        }));
+        kit.spawn(GroupDrainer.create(
+                catalog.groups(), catalog.databases(), catalog.imports(), catalog.operations(), unused, watch, () -> {
+                    clockReadings.incrementAndGet();
+                    return now;
+                }));
     }
 
     private void tickUntil(AtomicInteger counter, int wanted) {

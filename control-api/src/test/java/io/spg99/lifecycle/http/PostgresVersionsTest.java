@@ -60,21 +60,23 @@ class PostgresVersionsTest {
     private static final DatabaseOperations OPERATIONS = operations(TestApi.SETTINGS.requestTimeout());
 
     private static DatabaseOperations operations(Duration requestTimeout) {
-        return new DatabaseOperations(new OperationServices(
-                SERVICES.catalog(),
-                DATABASES,
-                DATABASES,
-                SERVICES.secrets(),
-                new Placement(SERVICES.catalog().groups(), SERVICES.health().groups()),
-                new ClosedDatabases(),
-                RoleListener.all(API.kit().system()),
-                NODES::membersWithout,
-                () -> true,
-                TestApi.SETTINGS::initialValue,
-                KeptLimit.from(ConfigFactory.defaultReference()),
-                requestTimeout,
-                new SilentGateways(),
-                new PostgresVersions(PostgresMajor.V18, NODES::builds, List.of())));
+        return new OperationServices(
+                        SERVICES.catalog(),
+                        DATABASES,
+                        DATABASES,
+                        SERVICES.secrets(),
+                        new Placement(
+                                SERVICES.catalog().groups(), SERVICES.health().groups()),
+                        new ClosedDatabases(),
+                        RoleListener.all(API.kit().system()),
+                        NODES::membersWithout,
+                        () -> true,
+                        TestApi.SETTINGS::initialValue,
+                        KeptLimit.from(ConfigFactory.defaultReference()),
+                        requestTimeout,
+                        new SilentGateways(),
+                        new PostgresVersions(PostgresMajor.V18, NODES::builds, List.of()))
+                .operations();
     }
 
     private static final class ClosedDatabases implements OwnerSessions {

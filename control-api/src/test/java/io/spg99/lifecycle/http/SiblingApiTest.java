@@ -12,7 +12,6 @@ import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.lifecycle.catalog.Secrets;
-import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingStatements;
 import io.spg99.storage.thread.Delay;
 import java.security.SecureRandom;
@@ -51,7 +50,12 @@ class SiblingApiTest {
                 new AuditRecorder(api.kit().system(), services.catalog().audit(), services.meters(), names),
                 new OperationLog(services.catalog().events(), names));
         SiblingApi shared = new SiblingApi(api.operations(services), log);
-        return new SiblingStatements(new SiblingContext(services.catalog(), shared, enabled))
+        return new SiblingStatements(
+                        services.catalog().siblings(),
+                        services.catalog().roles(),
+                        services.catalog().tenants(),
+                        shared,
+                        enabled)
                 .answer(request, repeated)
                 .toCompletableFuture()
                 .join();

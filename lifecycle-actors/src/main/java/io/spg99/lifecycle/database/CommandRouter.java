@@ -279,7 +279,7 @@ record CommandRouter(
             parts.demand.markLostWithActor(database.generation());
         }
         if (parts.standby.adopt(database)) {
-            return perform(database, parts.failover.resolve(database, parts.handoff.takeOver(database, ACTOR_LOST)))
+            return perform(database, parts.failover.resolve(database, parts.takeover.begin(database, ACTOR_LOST)))
                     .thenUnstashAll();
         }
         return switch (database.lifecycle()) {
@@ -412,8 +412,8 @@ record CommandRouter(
             case DELETING ->
                 parts.removal.onAnswered(database, answered.outcome()) ? onRemoved(database) : effects.none();
             case READY ->
-                parts.handoff.awaitsQuorum()
-                        ? performHandoff(database, parts.handoff.onQuorum(database, answered.outcome()))
+                parts.promotion.awaitsQuorum()
+                        ? performHandoff(database, parts.promotion.onQuorum(database, answered.outcome()))
                         : perform(database, parts.storageEvents.onFollowedAgain(answered.outcome()));
             case STOPPED, ERROR ->
                 runNow(() -> {

@@ -29,6 +29,8 @@ import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.scaling.MoveRequest;
 import io.spg99.lifecycle.database.scaling.Moving;
+import io.spg99.lifecycle.database.scaling.Promotion;
+import io.spg99.lifecycle.database.scaling.Takeover;
 import io.spg99.lifecycle.database.slot.SlotsChild;
 import io.spg99.lifecycle.database.standby.StandbyKeeper;
 import io.spg99.lifecycle.database.status.CatalogProjection;
@@ -62,7 +64,9 @@ final class DatabaseParts {
     final ClientDemand demand;
     final StorageProgress storage;
     final StatementMonitor statements;
+    final Promotion promotion;
     final Handoff handoff;
+    final Takeover takeover;
     final Moving moving;
     final ReplicasChild replicas;
     final Autoscaling autoscaling;
@@ -110,7 +114,9 @@ final class DatabaseParts {
         SlotsChild slots = new SlotsChild(actor, storage);
         statements = new StatementMonitor(actor, computes);
         MoveRequest moveRequest = new MoveRequest(actor);
-        handoff = new Handoff(actor, computes, pools, quorum, moveRequest);
+        promotion = new Promotion(actor, computes, pools, quorum);
+        handoff = new Handoff(actor, computes, pools, moveRequest, promotion);
+        takeover = new Takeover(actor, computes, pools, handoff, promotion);
         moving = new Moving(actor, moveRequest, computes, handoff, demand, storage);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
         replicas = new ReplicasChild(actor, spawner, computes, quorum, demand, storage);
@@ -132,9 +138,9 @@ final class DatabaseParts {
                 passivation,
                 maintenance,
                 meter);
-        failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
+        failover = new Failover(actor, computes, pools, demand, handoff, takeover, boot, stopping);
         watch = new WriterWatch(actor, computes, quorum, demand, failover, projection);
-        standby = new StandbyKeeper(actor, computes, demand, storage, handoff, stopping, status, projection);
+        standby = new StandbyKeeper(actor, computes, demand, storage, takeover, stopping, status, projection);
         creation = new Creation(actor, requests, quorum, pools, status, stopping, demand);
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
         TimelineDisposal disposal = new TimelineDisposal(actor);
@@ -185,6 +191,7 @@ final class DatabaseParts {
                 quorum,
                 statements,
                 handoff,
+                promotion,
                 autoscaling,
                 boot,
                 stopping,
@@ -203,6 +210,7 @@ final class DatabaseParts {
                 quorum,
                 storage,
                 handoff,
+                promotion,
                 projection,
                 boot,
                 stopping,

@@ -15,6 +15,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.scaling.Promotion;
 import io.spg99.lifecycle.database.slot.SlotsChild;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.usage.ClientDemand;
@@ -38,6 +39,7 @@ public record ComputeEventHandler(
         QuorumChild quorum,
         StatementMonitor statements,
         Handoff handoff,
+        Promotion promotion,
         Autoscaling autoscaling,
         Boot boot,
         Stopping stopping,
@@ -181,9 +183,9 @@ public record ComputeEventHandler(
             case GenerationEvent.Followed followed ->
                 failover.resolve(database, handoff.onFollowed(database, followed));
             case GenerationEvent.Accepting accepting ->
-                failover.resolve(database, handoff.onAccepting(database, accepting));
+                failover.resolve(database, promotion.onAccepting(database, accepting));
             case GenerationEvent.Configured configured ->
-                failover.resolve(database, handoff.onConfigured(database, configured));
+                failover.resolve(database, promotion.onConfigured(database, configured));
             case GenerationEvent.Ended ended -> onCandidateEnded(database, ended.reason());
             case GenerationEvent.AwaitsRoom waits -> failover.resolve(database, handoff.onAwaitsRoom(database, waits));
             case GenerationEvent.SleepWanted wanted -> actor.ignoreStale(wanted);

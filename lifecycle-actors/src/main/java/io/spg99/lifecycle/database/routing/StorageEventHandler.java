@@ -12,6 +12,7 @@ import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.scaling.Promotion;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.writer.Boot;
@@ -33,6 +34,7 @@ public record StorageEventHandler(
         QuorumChild quorum,
         StorageProgress storage,
         Handoff handoff,
+        Promotion promotion,
         CatalogProjection projection,
         Boot boot,
         Stopping stopping,
@@ -133,7 +135,7 @@ public record StorageEventHandler(
             case CREATING -> creation.resume(database);
             case BOOTING -> boot.onFollowNow(database);
             case READY -> {
-                if (!handoff.awaitsQuorum()) {
+                if (!promotion.awaitsQuorum()) {
                     quorum.followWriter(database, database.writer().orElseThrow());
                 }
             }

@@ -1,79 +1,153 @@
 package io.spg99.lifecycle.database.scaling;
 
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.HandoffTimings;
+import io.spg99.lifecycle.database.StandbyMetrics;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TakeoverStarted;
+import io.spg99.lifecycle.database.message.HandoffTimer;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decides how long a standby gets to replay its backlog after its writer was lost. It may go on for as long as it makes
- * progress, unless an ordinary start is known to be faster.
+ * Replaces a lost writer with its standby, through the same {@link Promotion} with which a {@link Handoff} ends.
+ *
+ * <pre>
+ * state         event                               action
+ * no handoff    the writer is lost, with a standby  TakeoverStarted; pools: WriterGone; the promotion begins
+ * TAKING_OVER   the promotion is complete           WriterSwitched
+ * TAKING_OVER   the standby stalls or is too slow   as if it were lost too: the next generation boots
+ * </pre>
  */
-final class Takeover {
+public final class Takeover {
 
-    enum Verdict {
-        UNCHANGED,
-        PROGRESSES,
-        TOO_SLOW
+    /** @param recovery the estimated time of an ordinary start */
+    private record Offer(int standby, Duration recovery) {}
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final Handoff handoff;
+    private final Promotion promotion;
+    private final HandoffTimings timings;
+    private final StandbyMetrics metrics;
+
+    /** The last standby that has caught up. It may have ended since. */
+    private Optional<Offer> offer = Optional.empty();
+
+    public Takeover(DatabaseContext actor, Computes computes, PoolsChild pools, Handoff handoff, Promotion promotion) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.handoff = handoff;
+        this.promotion = promotion;
+        this.timings = actor.services().handoffTimings();
+        this.metrics = actor.services().handoffs().standbys();
     }
-
-    private record Report(Lsn replayed, Instant at) {}
-
-    private final String reason;
-    private final Duration stall;
-    private final Duration recovery;
-
-    /** The recovery LSN, from the moment in which the standby is told to take over until it is promoted. */
-    private Optional<Lsn> end = Optional.empty();
-
-    /** The report from which the speed is measured. It moves on, so that a fast beginning does not hide a slow rest. */
-    private Optional<Report> first = Optional.empty();
-
-    private Lsn last = Lsn.ZERO;
 
     /**
-     * @param reason   why the writer was lost
-     * @param stall    the time over which the speed is measured; a single fetch of blocks can dominate a shorter one
-     * @param recovery the estimated time of an ordinary start; zero if it is not known
+     * Says that the candidate is a standby that has caught up.
+     *
+     * @param recovery the estimated time of an ordinary start
      */
-    Takeover(String reason, Duration stall, Duration recovery) {
-        this.reason = reason;
-        this.stall = stall;
-        this.recovery = recovery;
+    public void offerStandby(int generation, Duration recovery) {
+        offer = Optional.of(new Offer(generation, recovery));
     }
 
-    String reason() {
-        return reason;
+    public boolean hasStandby() {
+        return offer.filter(last -> computes.isCandidate(last.standby())).isPresent();
     }
 
-    void onPromised(Lsn recoveryLsn) {
-        end = Optional.of(recoveryLsn);
+    /**
+     * Promotes the standby. The promises fence the writer, in case it still runs.
+     *
+     * @param reason why the writer was lost
+     */
+    public Step begin(Existing database, String reason) {
+        Offer standby = offer.orElseThrow();
+        offer = Optional.empty();
+        handoff.reset();
+        HandoffStopwatch stopwatch = new HandoffStopwatch(actor);
+        pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+        TakeoverStarted started = new TakeoverStarted(reason, actor.now());
+        return Step.go(
+                "writer lost: " + reason,
+                promotion.begin(database, standby.standby(), new OfStandby(reason, standby.recovery()), stopwatch),
+                started);
     }
 
-    void onPromoted() {
-        end = Optional.empty();
-    }
+    /** While the standby replays its backlog, the time limit follows its progress. */
+    private final class OfStandby implements Promotion.Purpose {
 
-    boolean isReplaying() {
-        return end.isPresent();
-    }
+        private final String lossOfWriter;
+        private final TakeoverReplay replay;
 
-    Verdict onReplayed(Lsn replayed, Instant now) {
-        if (end.isEmpty()) {
-            return Verdict.UNCHANGED;
+        OfStandby(String lossOfWriter, Duration recovery) {
+            this.lossOfWriter = lossOfWriter;
+            this.replay = new TakeoverReplay(timings.takeoverStall(), recovery);
         }
-        // A frozen standby still reports its position, so the first report is no progress.
-        Verdict verdict = first.isPresent() && replayed.isAfter(last) ? Verdict.PROGRESSES : Verdict.UNCHANGED;
-        last = Lsn.max(last, replayed);
-        Report from = first.orElse(new Report(last, now));
-        Duration elapsed = Duration.between(from.at(), now);
-        if (elapsed.compareTo(stall) < 0 || !last.isAfter(from.replayed())) {
-            first = Optional.of(from);
-            return verdict;
+
+        @Override
+        public String name() {
+            return "takeover";
         }
-        first = Optional.of(new Report(last, now));
-        double restMillis = (double) elapsed.toMillis() * end.get().minus(last) / last.minus(from.replayed());
-        // The estimate of an ordinary start can be too high, so only half of it counts.
-        return recovery.isPositive() && restMillis > recovery.toMillis() / 2.0 ? Verdict.TOO_SLOW : verdict;
+
+        @Override
+        public String reasonOfSwitch() {
+            return "the standby has taken over, because the writer was lost: " + lossOfWriter;
+        }
+
+        @Override
+        public void onPromised(Lsn recoveryLsn) {
+            replay.onPromised(recoveryLsn);
+            actor.timers().start(HandoffTimer.SWITCH, timings.takeoverStall());
+        }
+
+        @Override
+        public Step onReplayed(Lsn replayed) {
+            return switch (replay.onReplayed(replayed, actor.now())) {
+                case UNCHANGED -> Step.NOTHING;
+                case PROGRESSES -> Step.act(() -> actor.timers().start(HandoffTimer.SWITCH, timings.takeoverStall()));
+                case TOO_SLOW -> fail("the standby is so far behind that an ordinary start is faster");
+            };
+        }
+
+        @Override
+        public void onPromoted() {
+            replay.onPromoted();
+            actor.timers().start(HandoffTimer.SWITCH, timings.switchLimit());
+        }
+
+        @Override
+        public Optional<String> stall() {
+            return replay.isReplaying()
+                    ? Optional.of("the standby has made no progress for "
+                            + timings.takeoverStall().toMillis() + " ms")
+                    : Optional.empty();
+        }
+
+        @Override
+        public void onSwitched(Map<String, Duration> phases) {
+            metrics.takeoverEnded(true);
+            handoff.onWriterReplaced();
+        }
+
+        @Override
+        public Step fail(String reason) {
+            return new Step.Lost(reason);
+        }
+
+        @Override
+        public String onLost(String reason) {
+            metrics.takeoverEnded(false);
+            return lossOfWriter + "; the takeover failed: " + reason;
+        }
     }
 }

@@ -18,7 +18,7 @@ import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.scaling.Takeover;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
@@ -36,12 +36,12 @@ import java.util.OptionalInt;
 
 /**
  * Keeps a standby following while its database is awake and has the setting. The standby is the candidate of
- * {@link Computes}, and {@link Handoff} promotes it when the writer is lost. Only its number is persisted.
+ * {@link Computes}, and {@link Takeover} promotes it when the writer is lost. Only its number is persisted.
  *
  * <pre>
  * event                                       action
  * one is wanted, and none runs                pause; write to the catalog; StandbyStarted; spawn it
- * it has caught up                            offer it to the handoff
+ * it has caught up                            offer it for a takeover
  * every second                                check and meter it; tell it how far the timeline is
  * every ten seconds                           writer: ShareWorkingSet, if it was used; look for a better node
  * it ends, lags or is silent                  kill it; the next pause is longer
@@ -80,7 +80,7 @@ public final class StandbyKeeper {
     private final Computes computes;
     private final ClientDemand demand;
     private final StorageProgress storage;
-    private final Handoff handoff;
+    private final Takeover takeover;
     private final Stopping stopping;
     private final DatabaseStatus status;
     private final CatalogProjection projection;
@@ -112,7 +112,7 @@ public final class StandbyKeeper {
             Computes computes,
             ClientDemand demand,
             StorageProgress storage,
-            Handoff handoff,
+            Takeover takeover,
             Stopping stopping,
             DatabaseStatus status,
             CatalogProjection projection) {
@@ -120,7 +120,7 @@ public final class StandbyKeeper {
         this.computes = computes;
         this.demand = demand;
         this.storage = storage;
-        this.handoff = handoff;
+        this.takeover = takeover;
         this.stopping = stopping;
         this.status = status;
         this.projection = projection;
@@ -309,7 +309,7 @@ public final class StandbyKeeper {
         }
         // The previous incarnation may have been lost before it told the standby.
         computes.setLimits(database.spec().tunables().limits());
-        handoff.offerStandby(standby, Duration.ZERO);
+        takeover.offerStandby(standby, Duration.ZERO);
         return true;
     }
 
@@ -335,7 +335,7 @@ public final class StandbyKeeper {
     private void onFollowed(Existing database, StandbyProgress standby, GenerationEvent.Followed followed) {
         standby.onFollowed(followed, actor.now());
         if (standby.isFollowing()) {
-            handoff.offerStandby(
+            takeover.offerStandby(
                     standby.generation(), storage.recovery(database).orElse(Duration.ZERO));
         }
     }

@@ -12,13 +12,14 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.scaling.Takeover;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
  * Handles a writer that ends although it was not stopped: a start that fails, a serving writer that is lost, and a
- * handoff that loses both computes. A standby takes over through {@link Handoff}. Otherwise {@link Waking} starts the
+ * handoff that loses both computes. A standby takes over through {@link Takeover}. Otherwise {@link Waking} starts the
  * replacement.
  */
 public final class Failover {
@@ -28,6 +29,7 @@ public final class Failover {
     private final PoolsChild pools;
     private final ClientDemand demand;
     private final Handoff handoff;
+    private final Takeover takeover;
     private final Boot boot;
     private final Stopping stopping;
 
@@ -42,6 +44,7 @@ public final class Failover {
             PoolsChild pools,
             ClientDemand demand,
             Handoff handoff,
+            Takeover takeover,
             Boot boot,
             Stopping stopping) {
         this.actor = actor;
@@ -49,6 +52,7 @@ public final class Failover {
         this.pools = pools;
         this.demand = demand;
         this.handoff = handoff;
+        this.takeover = takeover;
         this.boot = boot;
         this.stopping = stopping;
     }
@@ -86,8 +90,8 @@ public final class Failover {
     }
 
     private Step.Go replace(Existing database, String reason) {
-        return handoff.hasStandby() && !stopping.isLeaving()
-                ? resolve(database, handoff.takeOver(database, reason))
+        return takeover.hasStandby() && !stopping.isLeaving()
+                ? resolve(database, takeover.begin(database, reason))
                 : writerLost(database, reason);
     }
 

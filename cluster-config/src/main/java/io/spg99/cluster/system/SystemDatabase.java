@@ -6,6 +6,7 @@ import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseActor;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.model.Base;
@@ -283,7 +284,7 @@ public final class SystemDatabase {
                 Optional.empty(),
                 Optional.empty());
         ActorRef<Database.Command> database = context.spawn(
-                Database.ofJournal(
+                DatabaseActor.ofJournal(
                         spec,
                         promised.base(),
                         promised.generation(),

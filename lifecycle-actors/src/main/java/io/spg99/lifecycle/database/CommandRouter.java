@@ -76,7 +76,7 @@ import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EffectBuilder;
 import org.apache.pekko.persistence.typed.javadsl.EffectFactories;
 
-/** Passes each message of a {@link Database} actor to the part that handles it, and performs that part's {@link Step}. */
+/** Passes each message of a {@link DatabaseActor} to the part that handles it, and performs that part's {@link Step}. */
 record CommandRouter(
         DatabaseContext actor,
         DatabaseParts parts,

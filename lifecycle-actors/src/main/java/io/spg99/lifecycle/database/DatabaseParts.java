@@ -55,7 +55,7 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 
-/** The parts of one {@link Database} actor. Each part owns the state that it does not persist. */
+/** The parts of one {@link DatabaseActor}. Each part owns the state that it does not persist. */
 final class DatabaseParts {
 
     final RetryingRequests requests;

@@ -42,7 +42,7 @@ public final class DatabaseWarmUp {
                 .spawn(new OneEvent(services.workerId()), "warm-up-journal", OnFailure.RESTART_UNTIL_DONE);
         ActorRef<Database.Command> database = Supervisor.of(system)
                 .spawn(
-                        Database.create(NO_DATABASE, system.ignoreRef(), services),
+                        DatabaseActor.create(NO_DATABASE, system.ignoreRef(), services),
                         "warm-up-database",
                         OnFailure.RESTART_UNTIL_DONE);
         return CompletableFuture.allOf(

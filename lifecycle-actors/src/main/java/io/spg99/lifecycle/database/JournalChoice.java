@@ -7,9 +7,6 @@ import org.apache.pekko.persistence.typed.PersistenceId;
 /** Selects the journal to which a Database actor writes its events. */
 sealed interface JournalChoice {
 
-    /** The name of the actors in cluster sharding. It is also the stored prefix of their persistence IDs. */
-    String ENTITY_TYPE = "Database";
-
     PersistenceId key();
 
     DatabaseState initial();
@@ -18,7 +15,7 @@ sealed interface JournalChoice {
     record Durable(String database) implements JournalChoice {
         @Override
         public PersistenceId key() {
-            return PersistenceId.of(ENTITY_TYPE, database);
+            return Database.persistenceId(database);
         }
 
         @Override
@@ -35,7 +32,7 @@ sealed interface JournalChoice {
     record InMemory(UUID incarnation, DatabaseState initial) implements JournalChoice {
         @Override
         public PersistenceId key() {
-            return PersistenceId.ofUniqueId(ENTITY_TYPE + "-" + incarnation);
+            return PersistenceId.ofUniqueId(Database.KEY.name() + "-" + incarnation);
         }
     }
 }

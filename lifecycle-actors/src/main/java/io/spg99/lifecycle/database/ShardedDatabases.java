@@ -112,7 +112,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private Behavior<Database.Command> actor(EntityContext<Database.Command> entity) {
         CompletableFuture<Behavior<Database.Command>> actor =
-                hosted.thenApply(services -> Database.create(entity.getEntityId(), entity.getShard(), services));
+                hosted.thenApply(services -> DatabaseActor.create(entity.getEntityId(), entity.getShard(), services));
         return actor.isDone() ? actor.resultNow() : EarlyDatabase.until(actor);
     }
 

@@ -55,7 +55,7 @@ public record StoredDatabase(
 
     /** Returns the id under which the journal has the database's snapshots and events. */
     public static String persistenceId(String databaseId) {
-        return new JournalChoice.Durable(databaseId).key().id();
+        return Database.persistenceId(databaseId).id();
     }
 
     /**

@@ -334,7 +334,7 @@ final class World {
 
     private ActorRef<Database.Command> spawnDatabase() {
         return kit.spawn(Behaviors.monitor(
-                Database.Command.class, received.getRef(), Database.create(id, shard.getRef(), services)));
+                Database.Command.class, received.getRef(), DatabaseActor.create(id, shard.getRef(), services)));
     }
 
     /** Begins with a journal that an earlier life has written. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.spg99.lifecycle.database.DatabaseActor;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Rounds;
@@ -207,8 +208,7 @@ class SoakIT {
         eventually().untilAsserted(() -> {
             Map<String, Long> instances = resources.heap().instances();
 
-            assertEquals(
-                    1, instances.get("io.spg99.lifecycle.database.Database"), "only the system database has an actor");
+            assertEquals(1, instances.get(DatabaseActor.class.getName()), "only the system database has an actor");
             assertTrue(
                     instances.getOrDefault("io.spg99.nodes.safekeeper.SafekeeperTimeline", 0L) <= 3,
                     "only its timeline is open");

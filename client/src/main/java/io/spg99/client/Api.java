@@ -29,6 +29,8 @@ import javax.net.ssl.SSLException;
 /** HTTP API v2 of one server. */
 final class Api {
 
+    static final String RECOVERY_PATH = "/v2/admin-keys";
+
     /** The largest response that is read, far more than any page of a list. */
     static final int MAX_ANSWER_BYTES = 64 << 20;
 
@@ -44,11 +46,11 @@ final class Api {
     private static final Duration SQL_LIMIT = Duration.ofMinutes(6);
 
     private final Server server;
-    private final Command command;
+    private final CallingCommand command;
     private final ServerClock clock = new ServerClock();
 
     /** @param command the command in whose terms errors are told */
-    Api(Server server, Command command) {
+    Api(Server server, CallingCommand command) {
         this.server = server;
         this.command = command;
         if (server.apiCa().isPresent()) {
@@ -210,7 +212,7 @@ final class Api {
             request.header("Spg99-Wake", "background");
         }
         // A control node that waits for its catalog cannot check API keys, but must list nodes and let them join.
-        if (path.equals(KeyCommands.RECOVERY_PATH)
+        if (path.equals(RECOVERY_PATH)
                 || (path.startsWith("/v2/nodes") && server.keyOrigin().equals(server.origin()))) {
             server.nodeSecret().ifPresent(secret -> request.header("Spg99-Node-Secret", secret));
         }

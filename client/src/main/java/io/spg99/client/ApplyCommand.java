@@ -1,7 +1,6 @@
 package io.spg99.client;
 
 import io.spg99.client.Change.Kind;
-import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,9 +107,9 @@ final class ApplyCommand {
         for (Change change : changes) {
             try {
                 Json answer = call.api().call(change.kind().method, change.path(), change.body());
-                if (change.createsBranch() && !BranchCommands.isCreated(answer)) {
+                if (change.createsBranch() && !DatabaseWaits.isCreated(answer)) {
                     // A later change may branch it, and its creation can still fail.
-                    Watch.database(call, DatabaseName.parse(change.name()), answer, BranchCommands::isCreated);
+                    Watch.database(call, DatabaseName.parse(change.name()), answer, DatabaseWaits::isCreated);
                 } else if (change.kind() == Kind.DELETE_DATABASE) {
                     KeptDatabases.sayHowLong(call, DatabaseName.parse(change.name()), answer);
                 } else if (change.kind() == Kind.DELETE_TENANT
@@ -139,9 +138,9 @@ final class ApplyCommand {
 
     /** Deletions come last, so that nothing is lost if an earlier change fails. */
     private static List<Change> differences(Api api, DesiredState wanted, boolean prune) {
-        Map<String, Json> tenants = byName(api.all("/v2/tenants"));
+        Map<String, Json> tenants = Json.byName(api.all("/v2/tenants"));
         List<Change> changes = new ArrayList<>();
-        Map<String, Json> defaults = wanted.resetsAny() ? defaults(api) : Map.of();
+        Map<String, Json> defaults = wanted.resetsAny() ? SettingValues.defaults(api) : Map.of();
         List<Change> deletions = new ArrayList<>();
         for (DesiredState.Tenant tenant : wanted.tenants()) {
             String path = Api.path("v2", "tenants", tenant.name(), "dbs");
@@ -152,7 +151,7 @@ final class ApplyCommand {
                 changes.add(new Change(Kind.CREATE_TENANT, tenant.name(), "", "/v2/tenants", body));
             } else {
                 requireNotDeleting(tenant.name(), found);
-                databases.putAll(byName(api.all(path)));
+                databases.putAll(Json.byName(api.all(path)));
             }
             requireParents(tenant, databases);
             for (DesiredState.Database database : tenant.databases()) {
@@ -167,7 +166,7 @@ final class ApplyCommand {
                         Kind.DELETE_DATABASE,
                         tenant.name() + "/" + database.text("name"),
                         "",
-                        DeletionCommands.pathById(database),
+                        DatabaseName.pathById(database),
                         Json.NULL));
             }
         }
@@ -200,18 +199,6 @@ final class ApplyCommand {
         }
     }
 
-    /** An operator can change some defaults. A setting that the server does not list has its declared one. */
-    static Map<String, Json> defaults(Api api) {
-        Map<String, Json> listed = byName(api.get("/v2/database-settings").items("items"));
-        Map<String, Json> defaults = new LinkedHashMap<>();
-        for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            Json value = listed.getOrDefault(setting.field(), Json.NULL).get("default");
-            String text = value.isNull() ? setting.defaultValue() : value.text();
-            defaults.put(setting.field(), SettingValues.json(setting, text));
-        }
-        return defaults;
-    }
-
     /** Replaces each "default" with its value, so that a second run finds nothing to change. */
     private static DesiredState.Database withDefaults(DesiredState.Database database, Map<String, Json> defaults) {
         Map<String, Json> settings = new LinkedHashMap<>(database.settings());
@@ -222,7 +209,7 @@ final class ApplyCommand {
 
     private static Change tenantDeletion(Api api, Json tenant) {
         String name = tenant.text("name");
-        List<String> lost = living(byName(api.all(Api.path("v2", "tenants", name, "dbs")))).stream()
+        List<String> lost = living(Json.byName(api.all(Api.path("v2", "tenants", name, "dbs")))).stream()
                 .map(database -> database.text("name"))
                 .toList();
         String details = lost.isEmpty() ? "" : "with " + String.join(", ", lost);
@@ -271,11 +258,5 @@ final class ApplyCommand {
 
     private static List<Json> living(Map<String, Json> objects) {
         return objects.values().stream().filter(object -> !isDeleting(object)).toList();
-    }
-
-    static Map<String, Json> byName(List<Json> objects) {
-        Map<String, Json> byName = new LinkedHashMap<>();
-        objects.forEach(object -> byName.put(object.text("name"), object));
-        return byName;
     }
 }

@@ -71,7 +71,7 @@ final class AwakeDatabases {
     private static List<Json> read(Call call) {
         Optional<Json> counts = call.api().getIfAllowed("/v2/dbs?limit=1");
         if (counts.isEmpty()) {
-            return DatabaseCommands.databases(call, Optional.empty());
+            return DatabaseListing.databases(call, Optional.empty());
         }
         // A database that changes its state between two requests is in both answers.
         Map<String, Json> byId = counts.get().get("states").fields().keySet().stream()

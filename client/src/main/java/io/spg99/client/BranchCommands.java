@@ -6,10 +6,6 @@ import java.util.Optional;
 /** {@code spg99 db branch} and {@code db rotate}. */
 final class BranchCommands {
 
-    static final String MOMENT = "a time like '14:05 local', '2h ago', an LSN, or a restore point";
-
-    static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";
-
     /** What the answer to a creation has beyond the fields of a database. */
     static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "read_dsn", "connect", "login");
 
@@ -23,8 +19,8 @@ final class BranchCommands {
                         BranchCommands::branch)
                 .option("--if-not-exists", "If the branch exists, keep its data and apply the given settings.")
                 .option("--reset", "If the branch exists, replace its data without asking, and apply the settings.")
-                .option("--at MOMENT", "The moment to copy: " + MOMENT + " (default: now).")
-                .option("--keep-passwords", KEEP_PASSWORDS);
+                .option("--at Moment.FORMS", "The moment to copy: " + Moment.FORMS + " (default: now).")
+                .option("--keep-passwords", BranchSource.KEEP_PASSWORDS);
         return Watch.always(SettingOptions.addTo(PrepareOptions.addTo(PostgresOptions.addTo(command, "its parent's"))))
                 .examples(
                         "acme/shop preview",
@@ -49,7 +45,9 @@ final class BranchCommands {
         }
         Optional<Json> source = call.api().getIfAllowed(parent.path());
         Moment moment = Moment.of(call);
-        Json body = SettingOptions.read(call).with("name", name.database()).with("from", from(call, parent, moment));
+        Json body = SettingOptions.read(call)
+                .with("name", name.database())
+                .with("from", BranchSource.from(call, parent, moment));
         if (!call.has("--at")) {
             // The server then waits for a parent that is being migrated.
             body.get("from").remove(List.of("at"));
@@ -71,10 +69,10 @@ final class BranchCommands {
         Json dsn = made.get("dsn");
         made.remove(LOGIN_FIELDS);
         // The record of a branch on another build names the objects that this affects.
-        Optional<Json> record = !isCreated(made) || call.has("--postgres") || call.has("--postgres-build")
+        Optional<Json> record = !DatabaseWaits.isCreated(made) || call.has("--postgres") || call.has("--postgres-build")
                 ? OperationCommands.awaitSuccess(call, name.toString(), made)
                 : Optional.empty();
-        Json branch = isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
+        Json branch = DatabaseWaits.isCreated(made) ? made : Watch.database(call, name, made, DatabaseWaits::isCreated);
         String done = existing.isPresent() && !call.has("--reset")
                 ? name + " already exists, and keeps its data"
                 : "%s %s from %s as of %s"
@@ -89,17 +87,13 @@ final class BranchCommands {
                 .forEach(loss -> call.say(loss.text("message")));
         record.ifPresent(operation -> OperationCommands.sayLosses(call, operation));
         BroughtBack.sentences(branch).forEach(call::say);
-        DatabaseCommands.sayLimits(call, name, branch);
+        DatabaseSummary.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;
         // A table that does not go to a terminal usually goes to a job's log, where no password belongs.
         if (!call.output().isTable() || call.caller().terminal().isPresent()) {
             shown.with("dsn", dsn);
         }
         call.printOne(shown);
-    }
-
-    static boolean isCreated(Json database) {
-        return !List.of("creating", "error", "deleting").contains(database.text("state"));
     }
 
     private static DatabaseName branchName(DatabaseName parent, String text) {
@@ -109,15 +103,6 @@ final class BranchCommands {
                     .formatted(parent.tenant(), name.database()));
         }
         return name;
-    }
-
-    /** Returns the field {@code from} of a request for a branch or a reset. */
-    static Json from(Call call, DatabaseName parent, Moment moment) {
-        Json from = Json.object()
-                .with("database", parent.database())
-                .with("at", moment.value())
-                .with("keep_passwords", call.has("--keep-passwords"));
-        return PrepareOptions.addTo(from, call);
     }
 
     private static void rotate(Call call) {

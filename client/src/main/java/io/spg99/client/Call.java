@@ -78,7 +78,7 @@ final class Call {
         // The type of a setting knows further spellings, such as true for on.
         if (!option.choices().isEmpty()
                 && !option.choices().contains(value)
-                && !SettingOptions.names().contains(option.name())) {
+                && !SettingNames.options().contains(option.name())) {
             throw Failure.wrongCall(
                     "%s %s: must be one of %s".formatted(option.name(), value, String.join(", ", option.choices())));
         }

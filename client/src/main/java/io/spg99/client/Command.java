@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * @param examples  command lines for the help page, each starting with "spg99"
  */
 record Command(
-        String name, String arguments, String description, List<Option> options, List<String> examples, Action action) {
+        String name, String arguments, String description, List<Option> options, List<String> examples, Action action)
+        implements CallingCommand {
 
     interface Action {
         void run(Call call) throws IOException;
@@ -115,6 +116,11 @@ record Command(
                 COMMON.stream()
                         .filter(common ->
                                 options.stream().noneMatch(own -> own.name().equals(common.name()))));
+    }
+
+    @Override
+    public boolean has(String option) {
+        return find(option).isPresent();
     }
 
     Optional<Option> find(String option) {

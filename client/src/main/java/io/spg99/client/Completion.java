@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -75,11 +76,11 @@ final class Completion {
     }
 
     /** The hidden command that the scripts call with the words typed so far. It completes the last one. */
-    static Command candidates() {
+    static Command candidates(Supplier<List<Command>> commands) {
         return Command.of(ASK, "WORD [ARGS...]", "", call -> {
             List<String> words = Stream.concat(Stream.of(call.argument(0)), call.otherArguments().stream())
                     .toList();
-            matches(words.subList(0, words.size() - 1), words.getLast(), call)
+            matches(commands.get(), words.subList(0, words.size() - 1), words.getLast(), call)
                     .distinct()
                     .sorted()
                     .forEach(call.caller().out()::println);
@@ -87,27 +88,30 @@ final class Completion {
     }
 
     /** Bash passes {@code --state=ready} as three words, and the other shells pass it as one. */
-    private static Stream<String> matches(List<String> typed, String last, Call call) {
+    private static Stream<String> matches(List<Command> commands, List<String> typed, String last, Call call) {
         List<String> before = typed.stream().filter(word -> !word.equals("=")).toList();
         if (last.equals("=")) {
-            return candidates(before, "", call);
+            return candidates(commands, before, "", call);
         }
         int equals = last.indexOf('=');
         if (last.startsWith("--") && equals > 0) {
             String option = last.substring(0, equals);
-            return matches(Stream.concat(before.stream(), Stream.of(option)).toList(), last.substring(equals + 1), call)
+            return matches(
+                            commands,
+                            Stream.concat(before.stream(), Stream.of(option)).toList(),
+                            last.substring(equals + 1),
+                            call)
                     .map(value -> option + "=" + value);
         }
-        return candidates(before, last, call).filter(word -> word.startsWith(last));
+        return candidates(commands, before, last, call).filter(word -> word.startsWith(last));
     }
 
-    private static Stream<String> candidates(List<String> typed, String last, Call call) {
+    private static Stream<String> candidates(List<Command> commands, List<String> typed, String last, Call call) {
         List<String> before = new ArrayList<>(typed);
         List<String> leading = CommandLine.takeCommonOptions(before);
         if (!before.isEmpty() && before.getFirst().equals("help")) {
             before.removeFirst();
         }
-        List<Command> commands = Main.commands();
         CommandLine line = new CommandLine(commands);
         line.expandLs(before);
         Optional<Command> found = line.find(before);

@@ -1,14 +1,13 @@
 package io.spg99.client;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** {@code spg99 db …}. */
+/** The commands of {@code spg99 db} that list, create, change, start and stop databases. */
 final class DatabaseCommands {
 
     private static final List<String> STATES =
@@ -82,73 +81,7 @@ final class DatabaseCommands {
                                 "TENANT/DB SIZE",
                                 "Change the size of a database. Clients stay connected.",
                                 DatabaseCommands::scale))
-                        .examples("acme/shop L2 --wait"),
-                GroupCommands.move(),
-                importCommand(),
-                cutoverCommand(),
-                exportCommand(),
-                BranchCommands.branch(),
-                HistoryCommand.command(),
-                RestoreCommands.restore(),
-                RestoreCommands.reset(),
-                UpgradeCommand.command(),
-                DiffCommand.command(),
-                IntegrityCommands.verify(),
-                IntegrityCommands.repair(),
-                IntegrityCommands.damage(),
-                BranchCommands.rotate(),
-                RequiredScriptCommand.command(),
-                DeletionCommands.delete(),
-                DeletionCommands.undelete());
-    }
-
-    /** The action is a lambda, because a method reference would load its class at the start of every command. */
-    private static Command importCommand() {
-        return SettingOptions.addTo(Command.of(
-                                "db import",
-                                "TENANT/DB",
-                                "Copy a PostgreSQL database into a new database.",
-                                call -> ImportCommand.run(call))
-                        .option("--from SOURCE", "A dump file or a connection string; env:NAME or - reads the string.")
-                        .option("--check", "Change nothing, and list what will not carry over.")
-                        .option("--follow", "Then follow the source until 'db cutover'. Run it again to see the lag.")
-                        .option(
-                                "--postgres VERSION",
-                                "Its major version (default: the platform's, or a newer source's).")
-                        .option("--verify HOW", "Compare checksums (default), or only counts, which is faster.")
-                        .option("--accept LIST", "Import despite these differences, which a blocker has named.")
-                        .option("--jobs N", "How many tables are copied at a time (default: 2 to 4, by the CPUs).")
-                        .option("--exclude-schema LIST", "The schemas to leave out, with commas.")
-                        .option("--exclude-extension LIST", "The extensions to leave out, with commas."))
-                .examples(
-                        "acme/shop --from postgres://app@db.example.com/shop --check",
-                        "acme/shop --from env:DATABASE_URL --size L2",
-                        "acme/shop --from shop.sql.gz");
-    }
-
-    static Command exportCommand() {
-        return Watch.always(Command.of(
-                                "db export",
-                                "TENANT/DB FILE",
-                                "Write a dump of a database, as it is now or was earlier.",
-                                call -> ExportCommand.run(call))
-                        .option("--at MOMENT", "The moment to dump: " + BranchCommands.MOMENT + " (default: now).")
-                        .option("--force", "Replace FILE if it exists.")
-                        .option("--size SIZE", "The size of the temporary branch that is dumped (default: L1)."))
-                .examples("acme/shop shop.dump", "acme/shop before.dump --at '2h ago'");
-    }
-
-    private static Command cutoverCommand() {
-        return Watch.always(Command.of(
-                                "db cutover",
-                                "TENANT/DB",
-                                "Finish 'db import --follow' once its source is unused.",
-                                call -> FollowCommands.cutover(call))
-                        .option("--check", "Only compare all tables with the source, which may be in use.")
-                        .option("--abort", "Give up instead: stop following, and clean the source.")
-                        .option("--ignore-roles LIST", "Do not wait for clients of these roles, which never write.")
-                        .option("--from SOURCE", "Reach the source with this connection string, not the import's."))
-                .examples("acme/shop --check", "acme/shop", "acme/shop --abort");
+                        .examples("acme/shop L2 --wait"));
     }
 
     private static void list(Call call) {
@@ -158,9 +91,9 @@ final class DatabaseCommands {
         }
         Optional<String> state = call.value("--state").map(DatabaseCommands::state);
         if (call.has("--watch")) {
-            Watch.untilInterrupted(call, output -> print(call, output, databases(call, state)));
+            Watch.untilInterrupted(call, output -> print(call, output, DatabaseListing.databases(call, state)));
         }
-        List<Json> found = databases(call, state);
+        List<Json> found = DatabaseListing.databases(call, state);
         print(call, call.output(), found);
         if (found.isEmpty()) {
             String filter = state.map(word -> " has the state " + word).orElse("");
@@ -189,44 +122,11 @@ final class DatabaseCommands {
     }
 
     private static void print(Call call, Output output, List<Json> databases) {
-        if (isShort(call)) {
+        if (DatabaseListing.isShort(call)) {
             DatabaseTable.printShort(output, databases, Instant.now());
         } else {
             DatabaseTable.printWide(output, databases);
         }
-    }
-
-    static boolean isShort(Call call) {
-        return call.output().isTable() && call.caller().terminal().isPresent() && !call.has("--wide");
-    }
-
-    static List<Json> databases(Call call, Optional<String> state) {
-        List<String> tenants = call.argumentOrTenant()
-                .map(List::of)
-                .orElseGet(() -> call.api().all("/v2/tenants").stream()
-                        .map(tenant -> tenant.text("name"))
-                        .toList());
-        List<Json> databases = new ArrayList<>();
-        for (String tenant : tenants) {
-            String path = Api.path("v2", "tenants", tenant, "dbs");
-            call.api().all(path).stream()
-                    .filter(database ->
-                            state.isEmpty() || database.text("state").equals(state.get()))
-                    .forEach(databases::add);
-        }
-        return databases;
-    }
-
-    static Json expiry(Call call, String text) {
-        if (text.strip().equalsIgnoreCase("never")) {
-            return Json.NULL;
-        }
-        // Other options read 7 as seconds. Here that would delete a database that was meant to stay for a week.
-        if (text.strip().matches("\\d{1,7}")) {
-            throw Failure.wrongCall("--expires %s: add a unit, as in 12h or 7d, or write never".formatted(text));
-        }
-        return Json.of(
-                TimeOptions.from(call.api().now()).after("--expires", text).toString());
     }
 
     private static void create(Call call) {
@@ -245,7 +145,7 @@ final class DatabaseCommands {
         }
         call.say((existing.isPresent() ? "%s already exists, and keeps its data." : "Created %s.").formatted(name)
                 + " 'spg99 psql %s' connects to it.".formatted(name));
-        sayLimits(call, call.database(), made);
+        DatabaseSummary.sayLimits(call, call.database(), made);
         finish(call, made, database -> !database.text("state").equals("creating"));
     }
 
@@ -272,7 +172,7 @@ final class DatabaseCommands {
         if (settings.fields().isEmpty()) {
             // A size that was given as --profile gets its own message.
             call.value("--profile").ifPresent(Profiles.of(call.caller())::get);
-            throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())
+            throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingNames.options())
                     + ", --postgres-build");
         }
         // A script is not asked, because it has named what it ends.
@@ -302,22 +202,9 @@ final class DatabaseCommands {
                 .filter(loss -> loss.text("kind").equals("role"))
                 .forEach(loss -> call.say(loss.text("message")));
         if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {
-            sayLimits(call, call.database(), changed);
+            DatabaseSummary.sayLimits(call, call.database(), changed);
         }
         finish(call, changed, database -> DatabaseWaits.hasSize(database, database.text("target_profile")));
-    }
-
-    /** The limits decide what a database may cost, and the user may not have named them. */
-    static void sayLimits(Call call, DatabaseName name, Json database) {
-        if (!database.isTrue("autoscale")) {
-            return;
-        }
-        String min = database.text("min_profile");
-        String max = database.text("max_profile");
-        String range = min.equals(max)
-                ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(name, min)
-                : "Autoscaling keeps %s between %s and %s.".formatted(name, min, max);
-        call.say(range + " --min-size and --max-size change that.");
     }
 
     private static void start(Call call) {
@@ -342,7 +229,7 @@ final class DatabaseCommands {
         String profile = call.argument(1).toUpperCase(Locale.ROOT);
         Json accepted =
                 call.api().post(call.database().path() + "/scale", Json.object().with("profile", profile));
-        sayLimits(call, call.database(), accepted);
+        DatabaseSummary.sayLimits(call, call.database(), accepted);
         finish(call, accepted, DatabaseWaits.size(call, profile));
     }
 

@@ -30,4 +30,9 @@ record DatabaseName(String tenant, String database) {
     public String toString() {
         return tenant + "/" + database;
     }
+
+    /** A request that names the ID cannot reach another database, also if it is sent again after a lost answer. */
+    static String pathById(Json database) {
+        return new DatabaseName(database.text("tenant"), database.text("id")).path();
+    }
 }

@@ -131,4 +131,17 @@ final class DatabaseSummary {
             default -> true;
         };
     }
+
+    /** The limits decide what a database may cost, and the user may not have named them. */
+    static void sayLimits(Call call, DatabaseName name, Json database) {
+        if (!database.isTrue("autoscale")) {
+            return;
+        }
+        String min = database.text("min_profile");
+        String max = database.text("max_profile");
+        String range = min.equals(max)
+                ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(name, min)
+                : "Autoscaling keeps %s between %s and %s.".formatted(name, min, max);
+        call.say(range + " --min-size and --max-size change that.");
+    }
 }

@@ -111,4 +111,8 @@ final class DatabaseWaits {
                 ? database.text("state").equals(state)
                 : database.number("current_scale") == writers;
     }
+
+    static boolean isCreated(Json database) {
+        return !List.of("creating", "error", "deleting").contains(database.text("state"));
+    }
 }

@@ -47,7 +47,7 @@ final class DeletionCommands {
                 "KEPT UNTIL=" + KeptDatabases.PURGE_AT,
                 "STORAGE=storage_bytes",
                 "ID=id");
-        if (DatabaseCommands.isShort(call)) {
+        if (DatabaseListing.isShort(call)) {
             // Only the ID tells two deleted databases of one name apart.
             call.output().listNarrow(found, List.of(columns.get(0), columns.get(4), columns.get(1), columns.get(2)));
         } else {
@@ -97,7 +97,7 @@ final class DeletionCommands {
         // The session that has cleaned the source may still count as a client.
         boolean following = database.get(ImportApi.FIELD).text("status").equals("following");
         String force = call.has("--force") || following ? "true" : "";
-        String path = Api.query(pathById(database), "force", force, "purge", purge ? "true" : "");
+        String path = Api.query(DatabaseName.pathById(database), "force", force, "purge", purge ? "true" : "");
         // An earlier deletion may have ended since the database was read.
         Json deleted = call.has("--if-exists")
                 ? call.api().deleteIfExists(path).orElse(database)
@@ -116,11 +116,6 @@ final class DeletionCommands {
         if (!purge) {
             KeptDatabases.sayHowLong(call, name, deleted);
         }
-    }
-
-    /** A request that names the ID cannot reach another database, also if it is sent again after a lost answer. */
-    static String pathById(Json database) {
-        return new DatabaseName(database.text("tenant"), database.text("id")).path();
     }
 
     /** Fails before anybody is asked to confirm what the server would refuse. */
@@ -150,7 +145,7 @@ final class DeletionCommands {
         }
         call.confirm("Remove the data of %s on %s for good? It was deleted at %s."
                 .formatted(name, call.serverUrl(), database.text("deleted_at")));
-        Json purged = call.api().call("DELETE", Api.query(pathById(database), "purge", "true"), Json.NULL);
+        Json purged = call.api().call("DELETE", Api.query(DatabaseName.pathById(database), "purge", "true"), Json.NULL);
         call.output().text("Removing the data of %s for good.".formatted(name), purged);
     }
 

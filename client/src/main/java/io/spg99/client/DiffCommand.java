@@ -12,7 +12,7 @@ final class DiffCommand {
                         "Compare a schema with that of the parent, another database or a moment.",
                         DiffCommand::run)
                 .option("--against DB", "The old side (default: the parent, or else the database itself).")
-                .option("--at MOMENT", "The moment of TENANT/DB: " + BranchCommands.MOMENT + ".")
+                .option("--at MOMENT", "The moment of TENANT/DB: " + Moment.FORMS + ".")
                 .option("--against-at MOMENT", "The moment of the old side. Both moments are now by default.")
                 .option("--exit-code", "Exit with 3 if the schemas differ. Errors have other codes.")
                 .examples("acme/preview", "acme/shop --at '2h ago'", "acme/staging --against shop --exit-code");

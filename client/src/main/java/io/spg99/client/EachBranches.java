@@ -53,7 +53,7 @@ final class EachBranches {
      * @param work gets the branch's name and fields
      */
     EachResult rehearse(DatabaseName parent, Json fields, Json body, BiFunction<DatabaseName, Json, EachResult> work) {
-        body.with("from", BranchCommands.from(call, parent, Moment.NOW)).with("size", fields.get("size"));
+        body.with("from", BranchSource.from(call, parent, Moment.NOW)).with("size", fields.get("size"));
         // A branch inherits the other settings that a statement can notice.
         if (fields.isTrue("logical_replication")) {
             body.with("logical_replication", true);

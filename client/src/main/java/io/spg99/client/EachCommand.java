@@ -1,16 +1,11 @@
 package io.spg99.client;
 
-import io.spg99.base.time.Durations;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** {@code spg99 each}: its options, and which of them go together. {@link EachRollout} and {@link EachQuery} do the work. */
 final class EachCommand {
-
-    private static final int DEFAULT_PARALLEL = 8;
 
     /** The API runs 50 SQL requests of one user at a time. */
     private static final int MAX_PARALLEL = 50;
@@ -48,7 +43,9 @@ final class EachCommand {
                         "Keep the branches of the first " + EachBranches.MOST_KEPT + " failed rehearsals for a day.")
                 .option("--canary N", "Begin with this many databases, one at a time.")
                 .option("--check COMMAND", "A shell command that must succeed after each canary.")
-                .option("--parallel N", "How many databases run at a time (default: " + DEFAULT_PARALLEL + ").")
+                .option(
+                        "--parallel N",
+                        "How many databases run at a time (default: " + EachOptions.DEFAULT_PARALLEL + ").")
                 .option("--max-failures N", "Start no more runs after this many failures (default: 1).")
                 .option("--run-timeout DURATION", "End each run of a program or a query after this long.")
                 .option("--allow-unconnected", "Accept a program that does not connect to its database.")
@@ -93,8 +90,8 @@ final class EachCommand {
                 throw Failure.wrongCall(option + " does not apply to --sql, which only reads");
             }
         }
-        requireIf(call, "--keep-failed", rehearses(call), "--rehearse");
-        requireIf(call, "--check", number(call, "--canary", 0, 0) > 0, "--canary");
+        requireIf(call, "--keep-failed", EachOptions.rehearses(call), "--rehearse");
+        requireIf(call, "--check", EachOptions.number(call, "--canary", 0, 0) > 0, "--canary");
         requireIf(call, "--retry", call.has("--state"), "--state");
         for (String option : List.of("--include-expiring", "--skip-expiring", "--skip-imports")) {
             requireIf(call, option, !call.has("--from"), "a pattern");
@@ -103,7 +100,7 @@ final class EachCommand {
             throw Failure.wrongCall("give either --include-expiring or --skip-expiring");
         }
         requireIf(call, "--allow-unconnected", !call.program().isEmpty(), "a program");
-        if (runTimeout(call).isPresent() && call.has("--upgrade-to") && !call.has("--check")) {
+        if (EachOptions.runTimeout(call).isPresent() && call.has("--upgrade-to") && !call.has("--check")) {
             throw Failure.wrongCall("--run-timeout does not limit an upgrade: use --max-pause or --timeout");
         }
         requireIf(call, "--postgres-build", call.has("--upgrade-to"), "--upgrade-to");
@@ -118,7 +115,7 @@ final class EachCommand {
                 throw Failure.wrongCall(option + " is empty");
             }
         }
-        if (parallel(call) > MAX_PARALLEL) {
+        if (EachOptions.parallel(call) > MAX_PARALLEL) {
             throw Failure.wrongCall("--parallel must be at most " + MAX_PARALLEL);
         }
     }
@@ -127,29 +124,5 @@ final class EachCommand {
         if (call.has(option) && !fits) {
             throw Failure.wrongCall(option + " needs " + other);
         }
-    }
-
-    static boolean rehearses(Call call) {
-        return call.has("--rehearse") || call.has("--rehearse-only");
-    }
-
-    static Optional<Duration> runTimeout(Call call) {
-        return call.value("--run-timeout")
-                .map(text -> Durations.parse(text)
-                        .filter(limit -> limit.toSeconds() > 0)
-                        .orElseThrow(() -> Failure.wrongCall(
-                                "--run-timeout must be a duration of at least a second, such as 90s or 10m")));
-    }
-
-    static int parallel(Call call) {
-        return number(call, "--parallel", 1, DEFAULT_PARALLEL);
-    }
-
-    static int number(Call call, String option, int least, int byDefault) {
-        String text = call.value(option).orElse("" + byDefault).strip();
-        if (!text.matches("\\d{1,9}") || Integer.parseInt(text) < least) {
-            throw Failure.wrongCall("%s %s: must be a whole number of at least %d".formatted(option, text, least));
-        }
-        return Integer.parseInt(text);
     }
 }

@@ -61,7 +61,7 @@ final class EachLauncher implements AutoCloseable {
         this.progress = progress;
         this.access = access;
         this.trust = new EachTrust(call, access);
-        this.limit = EachCommand.runTimeout(call);
+        this.limit = EachOptions.runTimeout(call);
         this.urlVariables = Stream.concat(
                         Stream.of("DATABASE_URL"),
                         call.value("--env").stream().flatMap(list -> Stream.of(list.split(",", -1))))

@@ -30,7 +30,7 @@ final class EachQuery {
 
     private EachQuery(Call call, List<Selected> databases) {
         this.call = call;
-        this.progress = ImportCommand.progress(call.caller());
+        this.progress = StatusLine.progress(call.caller());
         this.access = new EachAccess(call, progress);
         this.databases = databases;
         this.rows = new EachRows(
@@ -54,7 +54,7 @@ final class EachQuery {
     private void run() {
         EachStage stage = new EachStage(call, progress, "Querying", databases.size(), Integer.MAX_VALUE);
         try (stage) {
-            stage.run(databases, EachCommand.parallel(call), others -> true, this::queryInTurn);
+            stage.run(databases, EachOptions.parallel(call), others -> true, this::queryInTurn);
         }
         rows.flush();
         List<EachResult> results = stage.results().stream()
@@ -82,7 +82,7 @@ final class EachQuery {
 
     /** A result that has to wait is read to its end first, so that its session holds no locks meanwhile. */
     private EachResult query(Selected database, DatabaseName name) {
-        Duration limit = EachCommand.runTimeout(call).orElse(Duration.ZERO);
+        Duration limit = EachOptions.runTimeout(call).orElse(Duration.ZERO);
         try (ReadOnlyQuery query = ReadOnlyQuery.run(endpoint(access.dsn(name)), call.required("--sql"), limit)) {
             if (!hasTurn(database)) {
                 query.spool(spoolDirectory(), call.output()::requireOpen);
@@ -100,7 +100,7 @@ final class EachQuery {
             List<List<Optional<String>>> batch = result.nextBatch();
             // The line of progress must not get between the rows.
             synchronized (progress) {
-                ImportCommand.clearStatus(call.caller());
+                StatusLine.clear(call.caller());
                 rows.print(name, result.columns(), batch);
                 if (result.isAtWideRow()) {
                     rows.printWide(name, result);

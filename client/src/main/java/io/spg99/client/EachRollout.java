@@ -65,7 +65,7 @@ final class EachRollout {
 
     private EachRollout(Call call) {
         this.call = call;
-        this.progress = ImportCommand.progress(call.caller());
+        this.progress = StatusLine.progress(call.caller());
         this.access = new EachAccess(call, progress);
         this.launcher = new EachLauncher(call, progress, access);
         this.input = new ProgramInput(
@@ -75,9 +75,9 @@ final class EachRollout {
                 ? new EachUpgrade(call, access)
                 : new EachProgram(call, progress, access, launcher, input, selection::isTemplate);
         this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
-        this.parallel = EachCommand.parallel(call);
-        this.canariesLeft = EachCommand.number(call, "--canary", 0, 0);
-        this.failuresLeft = EachCommand.number(call, "--max-failures", 1, 1);
+        this.parallel = EachOptions.parallel(call);
+        this.canariesLeft = EachOptions.number(call, "--canary", 0, 0);
+        this.failuresLeft = EachOptions.number(call, "--max-failures", 1, 1);
     }
 
     /** A terminal is no input for programs. If the caller has closed the input, a file of Java has taken its place. */
@@ -102,7 +102,7 @@ final class EachRollout {
         List<Selected> selected = selection.select();
         selection.remindOfTemplates(selected);
         List<Selected> pending = admit(selected, state);
-        Optional<EachBranches> branches = EachCommand.rehearses(call)
+        Optional<EachBranches> branches = EachOptions.rehearses(call)
                 ? Optional.of(new EachBranches(call, access, this::checkBranch))
                 : Optional.empty();
         if (call.has("--dry-run")) {

@@ -210,6 +210,6 @@ final class EachStage implements AutoCloseable {
     @Override
     public void close() {
         step.close();
-        ImportCommand.clearStatus(call.caller());
+        StatusLine.clear(call.caller());
     }
 }

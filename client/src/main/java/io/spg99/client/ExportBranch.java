@@ -26,7 +26,7 @@ final class ExportBranch implements AutoCloseable {
     Json create(Moment moment, Duration renewal) {
         DatabaseName parent = call.database();
         Json body = SettingOptions.read(call)
-                .with("from", BranchCommands.from(call, parent, moment))
+                .with("from", BranchSource.from(call, parent, moment))
                 .with("pool_mode", "session");
         try {
             return branch.create(body, renewal);

@@ -29,7 +29,7 @@ final class ExportCommand {
     }
 
     private static void export(Call call, DatabaseName name, Moment moment, String path) throws IOException {
-        Progress progress = ImportCommand.progress(call.caller());
+        Progress progress = StatusLine.progress(call.caller());
         try (ExportBranch branch = new ExportBranch(call);
                 NewFile file = NewFile.begin(call.caller().directory().resolve(path), call.has("--force"))) {
             progress.say("Creating the temporary branch %s.".formatted(branch.name()));
@@ -55,7 +55,7 @@ final class ExportCommand {
                             "roles",
                             Json.list(result.roles().stream().map(Json::of).toList())));
         } finally {
-            ImportCommand.clearStatus(call.caller());
+            StatusLine.clear(call.caller());
         }
     }
 }

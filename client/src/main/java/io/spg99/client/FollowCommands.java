@@ -24,7 +24,7 @@ final class FollowCommands {
     private FollowCommands() {}
 
     static void follow(Call call) throws IOException {
-        Progress progress = ImportCommand.progress(call.caller());
+        Progress progress = StatusLine.progress(call.caller());
         try {
             Json mark =
                     call.api().find(call.database().path()).orElse(Json.NULL).get(ImportApi.FIELD);
@@ -37,16 +37,16 @@ final class FollowCommands {
                 begin(call, givenSource(call).orElseThrow(), progress);
             }
         } finally {
-            ImportCommand.clearStatus(call.caller());
+            StatusLine.clear(call.caller());
         }
     }
 
     private static void begin(Call call, Endpoint endpoint, Progress progress) throws IOException {
-        ImportOptions options = ImportCommand.options(call);
+        ImportOptions options = ImportArguments.options(call);
         ServerSource server = new ServerSource(endpoint, options, call.environment());
         try (LiveSource source = new LiveSource(server, options, refusal(call, endpoint))) {
             if (call.has("--check")) {
-                ImportCommand.printFindings(call, server.description(), ImportCommand.check(call, source));
+                ImportCheck.print(call, server.description(), ImportCheck.findings(call, source));
                 return;
             }
             LimitedKey.transfer(call, "import", () -> {
@@ -89,7 +89,7 @@ final class FollowCommands {
         if (!call.has("--from")) {
             return Optional.empty();
         }
-        String from = ImportCommand.from(call);
+        String from = ImportArguments.from(call);
         if (!Endpoint.isDsn(from)) {
             throw Failure.wrongCall("only a server can be followed, so --from needs a connection string");
         }
@@ -97,7 +97,7 @@ final class FollowCommands {
     }
 
     static void cutover(Call call) throws IOException {
-        Progress progress = ImportCommand.progress(call.caller());
+        Progress progress = StatusLine.progress(call.caller());
         Following following = following(call, givenSource(call), progress);
         if (call.has("--check")) {
             check(call, following);
@@ -116,11 +116,11 @@ final class FollowCommands {
         Optional<LimitedKey> limited = LimitedKey.of(call.api());
         limited.ifPresent(key -> key.requireOwner("a cutover"));
         try {
-            following.cutOver(call.patience(), ImportCommand.names(call, "--ignore-roles"));
+            following.cutOver(call.patience(), ImportArguments.names(call, "--ignore-roles"));
         } catch (TimedOut e) {
             throw Failure.waitedInVain(String.valueOf(e.getMessage()));
         } finally {
-            ImportCommand.clearStatus(call.caller());
+            StatusLine.clear(call.caller());
         }
         if (limited.isPresent()) {
             call.say(
@@ -139,7 +139,7 @@ final class FollowCommands {
         try {
             tables = following.compare();
         } finally {
-            ImportCommand.clearStatus(call.caller());
+            StatusLine.clear(call.caller());
         }
         call.output()
                 .text(
@@ -173,7 +173,7 @@ final class FollowCommands {
 
     private static String giveUp(Call call, String remains) {
         try {
-            return following(call, Optional.empty(), ImportCommand.progress(call.caller()))
+            return following(call, Optional.empty(), StatusLine.progress(call.caller()))
                     .giveUp()
                     .orElse("The import's replication slot and publication were removed from its source.");
         } catch (Failure | TransferFailure e) {

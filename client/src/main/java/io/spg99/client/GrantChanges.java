@@ -16,9 +16,8 @@ final class GrantChanges {
 
     /** @param others the file's changes of tenants and databases */
     static List<Change> of(Api api, List<DesiredGrant> wanted, boolean prune, List<Change> others) {
-        Map<String, Json> existing = ApplyCommand.byName(api.all(GrantCommands.PATH));
-        Map<String, Json> providers =
-                ApplyCommand.byName(api.get("/v2/providers").items("items"));
+        Map<String, Json> existing = Json.byName(api.all(GrantCommands.PATH));
+        Map<String, Json> providers = Json.byName(api.get("/v2/providers").items("items"));
         List<Change> changes = new ArrayList<>();
         for (DesiredGrant grant : wanted) {
             try {

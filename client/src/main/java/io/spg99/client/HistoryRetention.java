@@ -25,7 +25,7 @@ final class HistoryRetention {
     static Optional<String> question(Api api, DatabaseName name, Json wanted) {
         String before = api.get(name.path()).text(FIELD);
         String after = (wanted.equals(SettingValues.RESET)
-                        ? ApplyCommand.defaults(api).getOrDefault(FIELD, wanted)
+                        ? SettingValues.defaults(api).getOrDefault(FIELD, wanted)
                         : wanted)
                 .text();
         if (before.isEmpty() || SettingValues.guard(FIELD, before, after).isEmpty()) {

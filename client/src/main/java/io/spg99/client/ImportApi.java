@@ -104,7 +104,7 @@ final class ImportApi implements Platform {
                 if (database.isNull(FIELD)) {
                     throw Failure.failed("another import has just completed " + name);
                 }
-                call.api().call("DELETE", Api.query(DeletionCommands.pathById(database), "force", "true"), Json.NULL);
+                call.api().call("DELETE", Api.query(DatabaseName.pathById(database), "force", "true"), Json.NULL);
             }
             Watch.gone(call, database, Json.NULL);
         });

@@ -248,4 +248,10 @@ record Json(JsonNode node) {
     public String toString() {
         return line();
     }
+
+    static Map<String, Json> byName(List<Json> objects) {
+        Map<String, Json> byName = new LinkedHashMap<>();
+        objects.forEach(object -> byName.put(object.text("name"), object));
+        return byName;
+    }
 }

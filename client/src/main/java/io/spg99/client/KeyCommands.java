@@ -7,8 +7,6 @@ import java.util.stream.Stream;
 /** {@code spg99 key …}. */
 final class KeyCommands {
 
-    static final String RECOVERY_PATH = "/v2/admin-keys";
-
     static final String PERMISSIONS = "create_tenant, create_db, scale, delete";
 
     private KeyCommands() {}
@@ -101,7 +99,7 @@ final class KeyCommands {
                     + " on one, as the user that runs the node, and name its data directory with --data DIR");
         }
         call.printOne(api.post(
-                RECOVERY_PATH,
+                Api.RECOVERY_PATH,
                 Json.object().with("name", call.optionalArgument(0).orElse("admin"))));
         call.say("The secret is not shown again. To use it, set SPG99_TOKEN or run 'spg99 login'.");
     }

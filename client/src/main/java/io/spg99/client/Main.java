@@ -40,6 +40,24 @@ public final class Main {
                         GroupCommands.all().stream(),
                         TenantCommands.all().stream(),
                         DatabaseCommands.all().stream(),
+                        Stream.of(
+                                GroupCommands.move(),
+                                TransferCommands.importCommand(),
+                                TransferCommands.cutoverCommand(),
+                                TransferCommands.exportCommand(),
+                                BranchCommands.branch(),
+                                HistoryCommand.command(),
+                                RestoreCommands.restore(),
+                                RestoreCommands.reset(),
+                                UpgradeCommand.command(),
+                                DiffCommand.command(),
+                                IntegrityCommands.verify(),
+                                IntegrityCommands.repair(),
+                                IntegrityCommands.damage(),
+                                BranchCommands.rotate(),
+                                RequiredScriptCommand.command(),
+                                DeletionCommands.delete(),
+                                DeletionCommands.undelete()),
                         Stream.of(Dsn.command(), LoginsCommand.command()),
                         ProgramCommands.all().stream(),
                         Stream.of(Events.command(), AuditCommand.command(), ClientsCommand.command()),
@@ -55,7 +73,7 @@ public final class Main {
                         TimelineCommands.all().stream(),
                         Stream.of(EachCommand.command(), ApplyCommand.command(), McpCommand.command()),
                         ProfileCommands.all().stream(),
-                        Stream.of(Completion.command(), Completion.candidates()))
+                        Stream.of(Completion.command(), Completion.candidates(Main::commands)))
                 .flatMap(all -> all)
                 .toList();
     }

@@ -13,6 +13,8 @@ import java.util.regex.Pattern;
  */
 record Moment(String value) {
 
+    static final String FORMS = "a time like '14:05 local', '2h ago', an LSN, or a restore point";
+
     static final Moment NOW = new Moment("now");
 
     private static final Pattern LSN = Pattern.compile("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}");

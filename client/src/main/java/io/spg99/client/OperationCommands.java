@@ -59,7 +59,7 @@ final class OperationCommands {
             Json operation = call.api().get(PATH + Api.path(call.required("--id")));
             if (call.output().isTable()) {
                 sayLosses(call, operation);
-                UpgradeCommand.sayResult(call, operation);
+                sayUpgradeResult(call, operation);
                 operation.remove(List.of("losses", "upgrade"));
             }
             call.printOne(operation);
@@ -172,5 +172,21 @@ final class OperationCommands {
 
     static void sayLosses(Call call, Json answer) {
         answer.items("losses").forEach(loss -> call.say(loss.text("message")));
+    }
+
+    /** Says nothing unless the operation is an upgrade that has replaced the timeline. */
+    static void sayUpgradeResult(Call call, Json operation) {
+        Json result = operation.get("upgrade");
+        if (result.isNull()) {
+            return;
+        }
+        List<String> indexes =
+                result.items("affected_indexes").stream().map(Json::text).toList();
+        if (!indexes.isEmpty()) {
+            call.say("Some indexes were not rebuilt: %s. %s"
+                    .formatted(String.join(", ", indexes), result.text("advice")));
+        }
+        call.say("'spg99 db restore %s/%s --at %s' goes back to the former version, and undoes all later commits."
+                .formatted(operation.text("tenant"), operation.text("database"), result.text("restore_point")));
     }
 }

@@ -19,7 +19,7 @@ final class PointCommands {
                                         ARGUMENTS,
                                         "Name a moment of a database, and keep it beyond the history.",
                                         PointCommands::create)
-                                .option("--at MOMENT", "The moment: " + BranchCommands.MOMENT + " (default: now).")
+                                .option("--at MOMENT", "The moment: " + Moment.FORMS + " (default: now).")
                                 .option("--expires TIME", EXPIRES + " (default: never)."))
                         .examples(EXAMPLE, "acme/shop release-1.2 --at '10 minutes ago' --expires 90d"),
                 Command.of(
@@ -44,7 +44,7 @@ final class PointCommands {
         Json body = Json.object()
                 .with("name", call.argument(1))
                 .with("at", Moment.of(call).value());
-        call.value("--expires").ifPresent(text -> body.with("expires_at", DatabaseCommands.expiry(call, text)));
+        call.value("--expires").ifPresent(text -> body.with("expires_at", SettingOptions.expiry(call, text)));
         Json point = call.api().post(listPath(call), body);
         String name = point.text("name");
         if (!isReady(point)) {
@@ -90,7 +90,7 @@ final class PointCommands {
                         .call(
                                 "PATCH",
                                 path(call),
-                                Json.object().with("expires_at", DatabaseCommands.expiry(call, text))));
+                                Json.object().with("expires_at", SettingOptions.expiry(call, text))));
     }
 
     private static void delete(Call call) {

@@ -34,7 +34,7 @@ final class PointSchedules {
         }
         Json wanted = settings.get(FIELD);
         String after = (wanted.equals(SettingValues.RESET)
-                        ? ApplyCommand.defaults(api).getOrDefault(FIELD, wanted)
+                        ? SettingValues.defaults(api).getOrDefault(FIELD, wanted)
                         : wanted)
                 .text();
         if (SettingValues.guard(FIELD, api.get(name.path()).text(FIELD), after).isEmpty()) {

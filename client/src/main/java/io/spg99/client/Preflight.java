@@ -84,7 +84,7 @@ final class Preflight {
         }
         String before = (exists
                         ? api.get(change.path()).get(field)
-                        : ApplyCommand.defaults(api).getOrDefault(field, Json.NULL))
+                        : SettingValues.defaults(api).getOrDefault(field, Json.NULL))
                 .text();
         String after = change.body().text(field);
         if (onlyLowers && setting.type().isLower(before, after)) {

@@ -59,7 +59,7 @@ final class Refusals {
     }
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */
-    static String reworded(Command command, Json details, String message) {
+    static String reworded(CallingCommand command, Json details, String message) {
         String text = message;
         for (Json mention : details.items("mentions")) {
             text = translated(command, text, mention.text());
@@ -70,7 +70,7 @@ final class Refusals {
                 : text;
     }
 
-    private static String translated(Command command, String message, String mention) {
+    private static String translated(CallingCommand command, String message, String mention) {
         if (COMMANDS.containsKey(mention)) {
             return message.replace(mention, "'spg99 %s'".formatted(COMMANDS.get(mention)));
         }
@@ -87,15 +87,15 @@ final class Refusals {
     }
 
     /** Puts the option in the place of a field that the message introduces as one. */
-    static String withOption(Command command, String message, String field) {
+    static String withOption(CallingCommand command, String message, String field) {
         String option = option(command, field.replace("from.", ""));
         return message.replace("field \"" + field + '"', option).replace("query parameter \"" + field + '"', option);
     }
 
     /** Returns the option of {@code command} that fills a field, or else a name for the field. */
-    private static String option(Command command, String field) {
+    private static String option(CallingCommand command, String field) {
         return OPTIONS.getOrDefault(field, List.of("--" + field.replace('_', '-'))).stream()
-                .filter(option -> command.find(option).isPresent())
+                .filter(command::has)
                 .findFirst()
                 .orElse(WITHOUT_OPTION.getOrDefault(field, field));
     }

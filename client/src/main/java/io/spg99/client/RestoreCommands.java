@@ -24,7 +24,7 @@ final class RestoreCommands {
                         "TENANT/DB",
                         "Return a database to an earlier moment, or bring one table back.",
                         RestoreCommands::restore)
-                .option("--at MOMENT", "The moment to return to: " + BranchCommands.MOMENT + ".")
+                .option("--at MOMENT", "The moment to return to: " + Moment.FORMS + ".")
                 .option("--undo", "Return to the state just before the last restore or reset.")
                 .option("-y, --yes", YES);
         return Watch.always(TableRestoreCommand.withOptions(command))
@@ -40,10 +40,8 @@ final class RestoreCommands {
                                         "TENANT/DB",
                                         "Replace the contents of a branch with its parent's. Its DSN stays.",
                                         RestoreCommands::reset)
-                                .option(
-                                        "--at MOMENT",
-                                        "The parent's moment: " + BranchCommands.MOMENT + " (default: now).")
-                                .option("--keep-passwords", BranchCommands.KEEP_PASSWORDS))
+                                .option("--at MOMENT", "The parent's moment: " + Moment.FORMS + " (default: now).")
+                                .option("--keep-passwords", BranchSource.KEEP_PASSWORDS))
                         .option("-y, --yes", YES))
                 .examples("acme/preview", "acme/preview --at 'yesterday 14:05 local' --yes");
     }
@@ -112,7 +110,7 @@ final class RestoreCommands {
                             .formatted(name, parent));
         }
         Moment moment = Moment.of(call);
-        Json body = Json.object().with("from", BranchCommands.from(call, parent, moment));
+        Json body = Json.object().with("from", BranchSource.from(call, parent, moment));
         replace(call, database, Kind.RESET, at -> "to %s as of %s".formatted(parent, moment.resolved(at)), body);
     }
 

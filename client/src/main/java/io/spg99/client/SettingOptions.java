@@ -10,22 +10,11 @@ final class SettingOptions {
 
     private SettingOptions() {}
 
-    static String name(DatabaseSetting setting) {
-        // Keys and restore points have an option of the same name.
-        return setting == DatabaseSetting.EXPIRES_AT
-                ? "--expires"
-                : "--" + setting.field().replace('_', '-');
-    }
-
-    static List<String> names() {
-        return DatabaseSetting.ALL.stream().map(SettingOptions::name).toList();
-    }
-
     static Command addTo(Command command) {
         Command result = command;
         List<String> own = command.options().stream().map(Command.Option::name).toList();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            String name = name(setting);
+            String name = SettingNames.option(setting);
             // In 'db import', --jobs has always been the number of tables that are copied at a time.
             if (own.contains(name)) {
                 continue;
@@ -55,7 +44,7 @@ final class SettingOptions {
     static Json read(Call call) {
         Json body = Json.object();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            call.value(name(setting))
+            call.value(SettingNames.option(setting))
                     .filter(text -> setting != DatabaseSetting.JOBS
                             || !call.command().name().equals("db import"))
                     .ifPresent(text -> body.with(setting.field(), value(call, setting, text)));
@@ -65,10 +54,22 @@ final class SettingOptions {
 
     private static Json value(Call call, DatabaseSetting setting, String text) {
         if (setting.type() instanceof ValueType.Expiry && !DatabaseSetting.isReset(text)) {
-            return DatabaseCommands.expiry(call, text);
+            return expiry(call, text);
         }
         return SettingValues.parse(setting, text)
-                .orElseThrow(() -> Failure.wrongCall(
-                        "%s %s: must be %s".formatted(name(setting), text, SettingValues.rule(setting, text))));
+                .orElseThrow(() -> Failure.wrongCall("%s %s: must be %s"
+                        .formatted(SettingNames.option(setting), text, SettingValues.rule(setting, text))));
+    }
+
+    static Json expiry(Call call, String text) {
+        if (text.strip().equalsIgnoreCase("never")) {
+            return Json.NULL;
+        }
+        // Other options read 7 as seconds. Here that would delete a database that was meant to stay for a week.
+        if (text.strip().matches("\\d{1,7}")) {
+            throw Failure.wrongCall("--expires %s: add a unit, as in 12h or 7d, or write never".formatted(text));
+        }
+        return Json.of(
+                TimeOptions.from(call.api().now()).after("--expires", text).toString());
     }
 }

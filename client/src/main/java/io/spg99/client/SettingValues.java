@@ -5,7 +5,9 @@ import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule;
 import io.spg99.settings.ValueType;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Converts the value of a setting between what people type or read, and the API's JSON. */
@@ -81,5 +83,17 @@ final class SettingValues {
     /** The text is empty for null, for an empty list, and for a setting that the server lacks. */
     private static String orDefault(DatabaseSetting setting, String text) {
         return text.isEmpty() ? setting.defaultValue() : text;
+    }
+
+    /** An operator can change some defaults. A setting that the server does not list has its declared one. */
+    static Map<String, Json> defaults(Api api) {
+        Map<String, Json> listed = Json.byName(api.get("/v2/database-settings").items("items"));
+        Map<String, Json> defaults = new LinkedHashMap<>();
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            Json value = listed.getOrDefault(setting.field(), Json.NULL).get("default");
+            String text = value.isNull() ? setting.defaultValue() : value.text();
+            defaults.put(setting.field(), json(setting, text));
+        }
+        return defaults;
     }
 }

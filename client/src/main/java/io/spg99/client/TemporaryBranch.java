@@ -74,7 +74,7 @@ final class TemporaryBranch {
      */
     Json create(Json body, Duration renewal) {
         Json made = request(body, renewal);
-        return BranchCommands.isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
+        return DatabaseWaits.isCreated(made) ? made : Watch.database(call, name, made, DatabaseWaits::isCreated);
     }
 
     /** Synchronized, so that the deletion after Ctrl-C cannot overtake the request. */

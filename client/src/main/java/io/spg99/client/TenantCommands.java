@@ -114,7 +114,7 @@ final class TenantCommands {
         }
     }
 
-    /** See {@link DeletionCommands#pathById}. */
+    /** See {@link DatabaseName#pathById}. */
     static String pathById(Json tenant) {
         return Api.path("v2", "tenants", tenant.text("id"));
     }

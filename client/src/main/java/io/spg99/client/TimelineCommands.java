@@ -58,7 +58,7 @@ final class TimelineCommands {
         Json made = call.api().post(Api.path("v2", "timelines", id, "adopt"), body);
         made.remove(BranchCommands.LOGIN_FIELDS);
         Json database =
-                BranchCommands.isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
+                DatabaseWaits.isCreated(made) ? made : Watch.database(call, name, made, DatabaseWaits::isCreated);
         call.say("Created %s. Check its data, and then run 'spg99 timelines delete %s'.".formatted(name, id));
         DatabaseSummary.print(call.output(), database);
     }

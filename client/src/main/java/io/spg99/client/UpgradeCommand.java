@@ -140,7 +140,7 @@ final class UpgradeCommand {
                 .toList());
         OperationCommands.sayLosses(call, Json.object().with("losses", lost));
         awaitPoint(call, operation.get("upgrade").text("restore_point"));
-        sayResult(call, operation);
+        OperationCommands.sayUpgradeResult(call, operation);
         DatabaseSummary.print(
                 call.output(),
                 call.api()
@@ -166,21 +166,5 @@ final class UpgradeCommand {
                     "the upgrade has succeeded, but its restore point is missing: 'spg99 operations %1$s' shows why, and 'spg99 db restore %1$s --undo' goes back"
                             .formatted(call.database()));
         }
-    }
-
-    /** Says nothing unless the operation is an upgrade that has replaced the timeline. */
-    static void sayResult(Call call, Json operation) {
-        Json result = operation.get("upgrade");
-        if (result.isNull()) {
-            return;
-        }
-        List<String> indexes =
-                result.items("affected_indexes").stream().map(Json::text).toList();
-        if (!indexes.isEmpty()) {
-            call.say("Some indexes were not rebuilt: %s. %s"
-                    .formatted(String.join(", ", indexes), result.text("advice")));
-        }
-        call.say("'spg99 db restore %s/%s --at %s' goes back to the former version, and undoes all later commits."
-                .formatted(operation.text("tenant"), operation.text("database"), result.text("restore_point")));
     }
 }

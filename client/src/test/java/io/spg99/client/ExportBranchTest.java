@@ -110,6 +110,6 @@ class ExportBranchTest {
                 out,
                 out,
                 Optional.empty());
-        return new ExportBranch(new Call(DatabaseCommands.exportCommand(), List.of("acme/shop", "shop.dump"), caller));
+        return new ExportBranch(new Call(TransferCommands.exportCommand(), List.of("acme/shop", "shop.dump"), caller));
     }
 }

@@ -181,7 +181,7 @@ class JobsCommandTest {
     void theImportsOptionJobsIsNotTheSetting() {
         Call call = importCall("--jobs", "3");
 
-        assertEquals(3, ImportCommand.options(call).jobs());
+        assertEquals(3, ImportArguments.options(call).jobs());
         assertEquals(Json.object(), SettingOptions.read(call));
     }
 }

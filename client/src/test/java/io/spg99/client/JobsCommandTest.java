@@ -119,10 +119,7 @@ class JobsCommandTest {
         List<String> words = new ArrayList<>(List.of("acme/shop"));
         words.addAll(List.of(options));
         return new Call(
-                Main.commands().stream()
-                        .filter(command -> command.name().equals("db import"))
-                        .findFirst()
-                        .orElseThrow(),
+                TransferCommands.importCommand(),
                 words,
                 new Caller(
                         Map.of("SPG99_URL", platform.url(), "SPG99_TOKEN", FakePlatform.KEY),

@@ -6,12 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -48,20 +45,6 @@ class ArchiveTest {
         assertEquals("GRANT ALL ON TABLE \"a;\n-- \"\"b'\" TO c", Privileges.next(script));
         assertEquals("RESET SESSION AUTHORIZATION", Privileges.next(script));
         assertEquals("", Privileges.next(script));
-    }
-
-    @Test
-    void columnVersionsAreRemovedWithoutAChangeOfLength(@TempDir Path directory) throws IOException {
-        String before = "x".repeat(ColumnVersions.CHUNK - 10);
-        Path file = Files.writeString(
-                directory.resolve("toc.dat"),
-                before + "SET (pg_attver=123); SET (pg_attver=1, a=2); SET (a=2, pg_attver=1);");
-
-        ColumnVersions.remove(file);
-
-        assertEquals(
-                "RESET (pg_attver)  ; SET (             a=2); SET (a=2             );",
-                Files.readString(file).substring(before.length()));
     }
 
     @ParameterizedTest

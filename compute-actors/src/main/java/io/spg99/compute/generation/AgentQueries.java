@@ -1,6 +1,5 @@
 package io.spg99.compute.generation;
 
-import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.job.CronExtension;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.slot.SlotSetup;
@@ -9,7 +8,6 @@ import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.ForeignPasswords;
-import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.snapshot.WalHold;
 import java.io.IOException;
@@ -22,17 +20,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The SQL that the agent runs in a generation's server, over its Unix socket. Every method blocks.
  *
+ * @param pgdata gives the data directory of a generation
  * @param countsStatements whether servers collect statistics of executed statements
  */
-record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatements) {
+record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean countsStatements) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(AgentQueries.class);
 
     /** The timeout of each query about statements. It is short because a stop waits for the last poll. */
     private static final Duration STATEMENTS_TIMEOUT = Duration.ofSeconds(2);
@@ -45,6 +45,9 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
      */
     record Statements(
             List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
+
+    /** @param subscribed whether a subscription is enabled */
+    record Logins(LoginReader.Batch batch, boolean subscribed, List<String> subscriptions) {}
 
     /**
      * Applies the managed configuration, and restores or removes the logical slots.
@@ -119,12 +122,6 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         }
     }
 
-    /** Reads the server's cumulative statistics and adds those of its read-through cache. */
-    GenerationEvent.Figures measure(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return ServerStatistics.read(
-                spec, socket(writer), images.cache(run.pgdata(spec)).orElse(ReadThroughFigures.NONE));
-    }
-
     /** Cancels the statements with the given ids, then reads which statements run and which were executed. */
     Statements pollStatements(StatementWatch watch, WriterAddress writer, List<String> cancel) throws SQLException {
         try (Connection connection = AgentSession.open(socket(writer), AgentSession.ANSWER_LIMIT)) {
@@ -155,7 +152,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
      * @param repair whether to first restore the access of an owner role that has locked itself out
      * @param mayRunWorkers whether the workers may start already
      */
-    StepResult.LoginsRead readLogins(
+    Logins readLogins(
             GenerationSpec spec,
             WriterAddress writer,
             ServerRoles roles,
@@ -169,8 +166,8 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
                 LOG.info("the owner's ability to log in was restored: database={}", spec.databaseId());
             }
             LoginReader.Batch batch =
-                    LoginReader.read(connection, run.pgdata(spec), from, () -> roles.syncChanges(connection, socket));
-            return new StepResult.LoginsRead(
+                    LoginReader.read(connection, pgdata.apply(spec), from, () -> roles.syncChanges(connection, socket));
+            return new Logins(
                     batch, Subscriptions.runIfEnabled(connection, mayRunWorkers), Subscriptions.attached(connection));
         }
     }
@@ -178,7 +175,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
     /** Prepares a clean stop: at the next start, sequences continue without a gap and the owner role can log in. */
     void settle(GenerationSpec spec, WriterAddress writer, Runnable progress) throws IOException, SQLException {
         Path socket = socket(writer);
-        StopPreparation.run(spec, socket, run.pgdata(spec), progress);
+        StopPreparation.run(spec, socket, pgdata.apply(spec), progress);
         try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
             ManagedConfiguration.apply(connection, spec);
         }
@@ -186,7 +183,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
 
     /** Prepares for a handoff that may come soon. */
     FinalCommit prepareFinalCommit(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return FinalCommit.open(spec, socket(writer), run.pgdata(spec));
+        return FinalCommit.open(spec, socket(writer), pgdata.apply(spec));
     }
 
     private static Path socket(WriterAddress writer) {

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 final class CommitProbe {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(CommitProbe.class);
 
     /** The Database actor judges much sooner. A shorter limit would leave a hanging backend behind at each attempt. */
     private static final Duration LIMIT = Duration.ofMinutes(10);

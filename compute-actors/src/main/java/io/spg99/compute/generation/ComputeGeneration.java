@@ -278,7 +278,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Sampled sampled -> onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
-            case StepResult.LoginsRead read -> onLoginsRead(read);
+            case StepResult.LoginsRead read -> onLoginsRead(read.logins());
             case StepResult.JobsPolled polled -> jobs.onPolled(polled);
             case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
             case StepResult.Removed removed -> onRemoved(removed.clean());
@@ -543,7 +543,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         deferredTasks.measureNowOrLater();
     }
 
-    private void onLoginsRead(StepResult.LoginsRead read) {
+    private void onLoginsRead(AgentQueries.Logins read) {
         deferredTasks.onLoginStepEnded();
         logins.onRead(read.batch(), read.subscribed(), read.subscriptions());
     }

@@ -36,7 +36,7 @@ import java.util.function.Predicate;
 
 /**
  * The objects that the generations of one node share: two queues, and the classes that do the generations' blocking
- * work. Those classes log under this class's name. A node has one instance, which owns everything in its run directory.
+ * work. A node has one instance, which owns everything in its run directory.
  */
 public class ComputeNode implements AutoCloseable {
 
@@ -118,7 +118,7 @@ public class ComputeNode implements AutoCloseable {
                 new ConcurrentHashMap<>());
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries =
-                new AgentQueries(runDirectory, images, programs.statistics().isPresent());
+                new AgentQueries(runDirectory::pgdata, programs.statistics().isPresent());
         this.disk = new DiskShares(runDirectory.root(), images::cache);
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs, disk);
         this.files = new GenerationFiles(runDirectory, images, wal, user, blocking);

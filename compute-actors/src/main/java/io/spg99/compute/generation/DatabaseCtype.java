@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * letters. If nothing depends on it, it becomes {@code C.UTF-8} before the first client is admitted. Otherwise indexes
  * must be rebuilt, which can take long, so the owner chooses when by calling {@code spg99.renew_ctype()}.
  */
-final class DatabaseCtype {
+public final class DatabaseCtype {
 
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseCtype.class);
 

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /** Removes the processes and files that generations leave on a node. It is thread-safe, and its methods block. */
 final class GenerationCleanup {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(GenerationCleanup.class);
 
     private final RunDirectory run;
     private final StartFiles images;
@@ -45,7 +45,7 @@ final class GenerationCleanup {
     void track(GenerationSpec spec) {
         Path pgdata = run.pgdata(spec);
         inUse.add(pgdata);
-        String databaseId = ReplicaServer.databaseOf(spec);
+        String databaseId = GenerationSpec.databaseOf(spec);
         Optional<String> tenant =
                 databaseId.equals(GenerationSpec.SYSTEM_DATABASE_ID) ? Optional.empty() : Optional.of(spec.tenant());
         disk.add(pgdata, databaseId, tenant);

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /** Fills a generation's data directory with data files and WAL, and maintains it while the server runs. */
 record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsUser user, Executor blocking) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(GenerationFiles.class);
 
     /** Finds and holds the snapshot from which a replica or a standby starts. Blocks. */
     ReplicaSnapshot chooseForReplica(GenerationSpec spec, InstantSource clock) throws IOException {
@@ -189,6 +189,10 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
     /** See {@link StartFiles#needsSnapshotAfter}. */
     boolean needsSnapshotAfter(GenerationSpec spec, Lsn newest) {
         return images.needsSnapshotAfter(run.pgdata(spec), newest);
+    }
+
+    ReadThroughFigures cacheFigures(GenerationSpec spec) {
+        return images.cache(run.pgdata(spec)).orElse(ReadThroughFigures.NONE);
     }
 
     /** Returns how many of the server's evictions a larger profile could have avoided. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.regex.Pattern;
 
 /**
  * What a compute needs to prepare one generation; {@link Recovery} is the rest.
@@ -54,6 +55,12 @@ public record GenerationSpec(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean standby,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isolated) {
+
+    /** What a replica appends to the ID of a database, which has no hyphen. */
+    private static final Pattern REPLICA_SUFFIX = Pattern.compile("-r[0-9a-z]+$");
+
+    /** The version of the managed configuration, which the agent establishes in each server. */
+    static final int CONFIGURATION_VERSION = 9;
 
     /** The managed configuration without passwords for other servers has a version that is higher by this much. */
     private static final int ISOLATED_VERSIONS = 500;
@@ -138,7 +145,7 @@ public record GenerationSpec(
 
     /** The version of the managed configuration that this generation establishes. */
     int wantedVersion() {
-        return ManagedConfiguration.VERSION
+        return CONFIGURATION_VERSION
                 + (isolated ? ISOLATED_VERSIONS : 0)
                 + (logical ? LOGICAL_VERSIONS : 0)
                 + digest(libraries) * LIBRARY_VERSIONS;
@@ -163,5 +170,10 @@ public record GenerationSpec(
             return standby ? Urgency.STANDBY : Urgency.GROWTH;
         }
         return wantedSince.filter(FIRST::equals).isPresent() ? Urgency.LOST_WRITER : Urgency.WAKE;
+    }
+
+    /** Returns the ID of the database to which a server belongs, whether or not it is a replica. */
+    static String databaseOf(GenerationSpec server) {
+        return REPLICA_SUFFIX.matcher(server.databaseId()).replaceFirst("");
     }
 }

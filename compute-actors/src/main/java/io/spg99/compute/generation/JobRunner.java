@@ -295,6 +295,6 @@ final class JobRunner {
     }
 
     private Path pgdata() {
-        return context.node().queries().run().pgdata(context.spec());
+        return context.node().files().run().pgdata(context.spec());
     }
 }

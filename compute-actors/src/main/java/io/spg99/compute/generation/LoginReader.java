@@ -2,7 +2,6 @@ package io.spg99.compute.generation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.storage.agent.RoleLogin;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,7 +75,7 @@ final class LoginReader {
      * @param next  what must be read before the files are settled
      * @param full  whether files may have been left for another batch
      */
-    record Batch(LoginScope scope, List<Login> logins, List<Path> files, Optional<Position> next, boolean full) {}
+    record Batch(LoginScope scope, List<RoleLogin> logins, List<Path> files, Optional<Position> next, boolean full) {}
 
     /** Passes the changes of shared roles on, for which the same sessions wait. */
     interface SharedChanges {
@@ -176,8 +175,8 @@ final class LoginReader {
     private static Batch readPage(Connection connection, String after, Settled files) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(RoleLogin.selectOwn(connection) + PAGE)) {
             query.setString(1, after);
-            List<Login> found = logins(query);
-            List<Login> page = found.subList(0, fitting(found));
+            List<RoleLogin> found = logins(query);
+            List<RoleLogin> page = found.subList(0, fitting(found));
             Optional<String> through =
                     page.size() < found.size() ? Optional.of(page.getLast().role()) : Optional.empty();
             return new Batch(
@@ -191,10 +190,10 @@ final class LoginReader {
     }
 
     /** How many of these logins fit into a page. */
-    private static int fitting(List<Login> logins) {
+    private static int fitting(List<RoleLogin> logins) {
         int count = 0;
         int bytes = 0;
-        for (Login login : logins) {
+        for (RoleLogin login : logins) {
             bytes += (login.role() + login.verifier()).getBytes(UTF_8).length + BYTES_PER_LOGIN;
             if (count == MAX_PAGE_LOGINS || bytes > MAX_PAGE_BYTES) {
                 break;
@@ -204,18 +203,18 @@ final class LoginReader {
         return count;
     }
 
-    private static List<Login> logins(Connection connection, LoginScope named) throws SQLException {
+    private static List<RoleLogin> logins(Connection connection, LoginScope named) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(RoleLogin.selectOwn(connection) + NAMED)) {
             query.setArray(1, connection.createArrayOf("text", named.roles().toArray(String[]::new)));
             return logins(query);
         }
     }
 
-    private static List<Login> logins(PreparedStatement query) throws SQLException {
-        List<Login> logins = new ArrayList<>();
+    private static List<RoleLogin> logins(PreparedStatement query) throws SQLException {
+        List<RoleLogin> logins = new ArrayList<>();
         try (ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
-                logins.add(Login.of(RoleLogin.of(rows)));
+                logins.add(RoleLogin.of(rows));
             }
         }
         return List.copyOf(logins);

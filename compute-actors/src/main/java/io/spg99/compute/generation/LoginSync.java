@@ -115,7 +115,12 @@ final class LoginSync {
         batches++;
         context.owner()
                 .tell(new GenerationEvent.Logins(
-                        spec.generation(), batch.logins(), batch.scope(), batches, subscribed, subscriptions));
+                        spec.generation(),
+                        batch.logins().stream().map(GenerationEvent.Login::of).toList(),
+                        batch.scope(),
+                        batches,
+                        subscribed,
+                        subscriptions));
         context.timers().startSingleTimer(Timer.SYNC_LOGINS, ANSWER_LIMIT);
     }
 
@@ -195,6 +200,9 @@ final class LoginSync {
         WriterAddress address = server.address();
         ServerRoles roles = server.roles();
         context.steps()
-                .start(Step.READ_LOGINS, () -> node.queries().readLogins(spec, address, roles, from, repair, workers));
+                .start(
+                        Step.READ_LOGINS,
+                        () -> new StepResult.LoginsRead(
+                                node.queries().readLogins(spec, address, roles, from, repair, workers)));
     }
 }

@@ -23,12 +23,9 @@ import java.util.stream.Stream;
 /**
  * What must hold inside every server: the tenant's database has its name and its locale, and the tenant's role has its
  * owner's rights, without power over the server. This reads first and changes only what differs, because a commit waits for two
- * Safekeepers.
+ * Safekeepers. {@link GenerationSpec#CONFIGURATION_VERSION} is its version.
  */
 final class ManagedConfiguration {
-
-    /** The version of the configuration that {@link AgentQueries#configure} establishes. */
-    static final int VERSION = 9;
 
     /**
      * The owner role has this role and may grant it. It may only grant those in {@link #TO_GIVE}. None of them can read

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 record Pacing(WritePace pace, boolean slows, Duration waited, Optional<Lsn> checkpoint, Optional<Lsn> walEnd) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Pacing.class);
 
     static Pacing of(WritePace pace) {
         return new Pacing(pace, false, Duration.ZERO, Optional.empty(), Optional.empty());

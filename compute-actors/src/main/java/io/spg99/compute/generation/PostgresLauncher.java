@@ -43,7 +43,7 @@ record PostgresLauncher(
         Confinement confinement,
         Map<String, String> defaults) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(PostgresLauncher.class);
 
     private static final String TARGET = "recovery_target_timeline";
 
@@ -166,7 +166,7 @@ record PostgresLauncher(
 
     static CpuSharing.Owner cpuOwnerOf(GenerationSpec spec) {
         return new CpuSharing.Owner(
-                spec.tenant(), ReplicaServer.databaseOf(spec), spec.profile().cpus());
+                spec.tenant(), GenerationSpec.databaseOf(spec), spec.profile().cpus());
     }
 
     void removeLimits(GenerationSpec spec) {

@@ -31,16 +31,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
 
 /**
  * The PostgreSQL server of a read replica, with its files and its WAL stream. It is a {@link Follower},
  * but this class cannot promote it. Any thread may call the methods that do not block.
  */
 public final class ReplicaServer {
-
-    /** What {@link #specOf} appends to the ID of a database, which has no hyphen. */
-    private static final Pattern SUFFIX = Pattern.compile("-r[0-9a-z]+$");
 
     private final ComputeNode node;
     private final Charge charge;
@@ -91,11 +87,6 @@ public final class ReplicaServer {
                         false)
                 .withLibraries(writer.libraries())
                 .withIsolation(writer.isolated());
-    }
-
-    /** Returns the ID of the database to which a server belongs, whether or not it is a replica. */
-    static String databaseOf(GenerationSpec server) {
-        return SUFFIX.matcher(server.databaseId()).replaceFirst("");
     }
 
     /** Starts the server, and blocks until it accepts connections. It may still have WAL to replay then. */

@@ -61,7 +61,7 @@ final class ServerLogs {
                 Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
         Path pgdata = run.pgdata(spec);
         TenantLog tenantLog = tenantLogs.computeIfAbsent(pgdata, directory -> new TenantLog(clock, hidden));
-        RequestFiles.Server server = new RequestFiles.Server(pgdata, ReplicaServer.databaseOf(spec));
+        RequestFiles.Server server = new RequestFiles.Server(pgdata, GenerationSpec.databaseOf(spec));
         return line -> {
             Optional<SlotRequest> request = SlotRequest.in(line);
             if (request.isPresent()) {

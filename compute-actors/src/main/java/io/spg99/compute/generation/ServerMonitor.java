@@ -251,7 +251,7 @@ final class ServerMonitor {
 
     /** This cannot wait for the agent's next checkpoint, because PostgreSQL's own ones may make that needless. */
     private void adjustMaxWalSize() {
-        int wanted = maxWalSizeFor(spec.profile().maxWalSizeMb(), maxWalSize, plan());
+        int wanted = WritePace.maxWalSizeFor(spec.profile().maxWalSizeMb(), maxWalSize, plan());
         if (wanted != maxWalSize && context.canStart(Step.SET_MAX_WAL_SIZE)) {
             WriterAddress address = server.address();
             maxWalSize = wanted;
@@ -262,19 +262,6 @@ final class ServerMonitor {
     /** The next sample tries again. */
     void onMaxWalSizeFailed() {
         maxWalSize = 0;
-    }
-
-    /**
-     * PostgreSQL must not make checkpoints of its own within a long gap. Every process reads a change of the setting, so
-     * the value is rounded, and does not fall while snapshots are costly.
-     */
-    static int maxWalSizeFor(int ofProfile, int present, Optional<SnapshotPlan> plan) {
-        if (plan.filter(SnapshotPlan::costly).isEmpty()) {
-            return ofProfile;
-        }
-        int least = Math.max(ofProfile, present);
-        long gapMb = plan.orElseThrow().gap() >> 20;
-        return gapMb <= ofProfile ? least : Math.clamp(4 * Long.highestOneBit(gapMb - 1), least, 1 << 20);
     }
 
     /** A checkpoint that is running already is recent enough. */
@@ -302,7 +289,10 @@ final class ServerMonitor {
             context.steps()
                     .start(
                             Step.MEASURE,
-                            () -> new StepResult.Measured(node.queries().measure(spec, address)));
+                            () -> new StepResult.Measured(ServerStatistics.read(
+                                    spec,
+                                    address.socket().orElseThrow(),
+                                    node.files().cacheFigures(spec))));
         }
     }
 

@@ -34,8 +34,7 @@ sealed interface StepResult {
 
     record StatementsPolled(AgentQueries.Statements statements) implements StepResult {}
 
-    /** @param subscribed whether a subscription is enabled */
-    record LoginsRead(LoginReader.Batch batch, boolean subscribed, List<String> subscriptions) implements StepResult {}
+    record LoginsRead(AgentQueries.Logins logins) implements StepResult {}
 
     /** @param files of the sessions that wait for this poll. It has either a state or a problem */
     record JobsPolled(List<Path> files, Optional<JobTables.State> state, Optional<String> problem)

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TlsFiles implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+    private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 

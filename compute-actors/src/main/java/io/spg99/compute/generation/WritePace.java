@@ -128,4 +128,17 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
     private double boundSeconds() {
         return timeBound.toNanos() / 1e9;
     }
+
+    /**
+     * PostgreSQL must not make checkpoints of its own within a long gap. Every process reads a change of the setting, so
+     * the value is rounded, and does not fall while snapshots are costly.
+     */
+    static int maxWalSizeFor(int ofProfile, int present, Optional<SnapshotPlan> plan) {
+        if (plan.filter(SnapshotPlan::costly).isEmpty()) {
+            return ofProfile;
+        }
+        int least = Math.max(ofProfile, present);
+        long gapMb = plan.orElseThrow().gap() >> 20;
+        return gapMb <= ofProfile ? least : Math.clamp(4 * Long.highestOneBit(gapMb - 1), least, 1 << 20);
+    }
 }

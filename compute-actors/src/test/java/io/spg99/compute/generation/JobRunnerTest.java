@@ -236,7 +236,7 @@ class JobRunnerTest {
                                 + " ALTER SCHEMA cron_internal RENAME TO unused; GRANT UPDATE (command) ON cron.job TO PUBLIC"));
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
         generation.await(GenerationEvent.Ended.class);
-        database.known = ManagedConfiguration.VERSION - 1;
+        database.known = GenerationSpec.CONFIGURATION_VERSION - 1;
         restart(3);
 
         assertEquals(List.of("f"), column("SELECT has_column_privilege('public', 'cron.job', 'command', 'UPDATE')"));
@@ -249,7 +249,7 @@ class JobRunnerTest {
         assertEquals("", execute("CREATE EXTENSION pg_cron; ALTER EXTENSION pg_cron DROP SCHEMA cron_internal"));
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
         generation.await(GenerationEvent.Ended.class);
-        database.known = ManagedConfiguration.VERSION - 1;
+        database.known = GenerationSpec.CONFIGURATION_VERSION - 1;
         restart(3);
         assertEquals("", execute("ALTER SCHEMA cron_internal RENAME TO unused"));
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
@@ -257,7 +257,7 @@ class JobRunnerTest {
         restart(4);
 
         assertEquals("", execute("SELECT cron.schedule('@daily', 'SELECT')"));
-        assertEquals(ManagedConfiguration.VERSION, database.known);
+        assertEquals(GenerationSpec.CONFIGURATION_VERSION, database.known);
         assertTrue(generation.stop().orderly());
     }
 

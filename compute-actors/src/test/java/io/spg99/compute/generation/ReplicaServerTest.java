@@ -32,7 +32,7 @@ class ReplicaServerTest {
 
         assertNotEquals(writer.databaseId(), replica.databaseId());
         assertEquals(PostgresLauncher.cpuOwnerOf(writer), PostgresLauncher.cpuOwnerOf(replica));
-        assertEquals(ID, ReplicaServer.databaseOf(replica));
-        assertEquals(ID, ReplicaServer.databaseOf(writer));
+        assertEquals(ID, GenerationSpec.databaseOf(replica));
+        assertEquals(ID, GenerationSpec.databaseOf(writer));
     }
 }

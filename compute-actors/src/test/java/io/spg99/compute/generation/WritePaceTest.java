@@ -76,13 +76,13 @@ class WritePaceTest {
 
     @Test
     void givenACostlyGap_thenPostgresMakesNoCheckpointWithinIt() {
-        assertEquals(24, ServerMonitor.maxWalSizeFor(24, 24, Optional.empty()));
-        assertEquals(24, ServerMonitor.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(20 * MIB, true, false))));
-        assertEquals(24, ServerMonitor.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(900 * MIB, false, false))));
-        assertEquals(256, ServerMonitor.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(100 * MIB, true, false))));
-        assertEquals(512, ServerMonitor.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(256 * MIB, true, true))));
-        assertEquals(512, ServerMonitor.maxWalSizeFor(24, 512, Optional.of(new SnapshotPlan(8 * MIB, true, false))));
-        assertEquals(24, ServerMonitor.maxWalSizeFor(24, 512, Optional.of(new SnapshotPlan(8 * MIB, false, false))));
+        assertEquals(24, WritePace.maxWalSizeFor(24, 24, Optional.empty()));
+        assertEquals(24, WritePace.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(20 * MIB, true, false))));
+        assertEquals(24, WritePace.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(900 * MIB, false, false))));
+        assertEquals(256, WritePace.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(100 * MIB, true, false))));
+        assertEquals(512, WritePace.maxWalSizeFor(24, 24, Optional.of(new SnapshotPlan(256 * MIB, true, true))));
+        assertEquals(512, WritePace.maxWalSizeFor(24, 512, Optional.of(new SnapshotPlan(8 * MIB, true, false))));
+        assertEquals(24, WritePace.maxWalSizeFor(24, 512, Optional.of(new SnapshotPlan(8 * MIB, false, false))));
     }
 
     private static WritePace cheap(long beforeMib, long afterMib) {

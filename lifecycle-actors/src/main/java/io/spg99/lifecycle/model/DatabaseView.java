@@ -18,7 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What users see of a database: the "Database fields" of the public contract, in its order. Empty means not known or
+ * What users see of a database: the fields that the HTTP API shows, in their order. Empty means not known or
  * not applicable now; it is {@code null} in JSON.
  *
  * @param tenant       name of the owner

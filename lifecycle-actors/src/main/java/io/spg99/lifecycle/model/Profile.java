@@ -3,7 +3,7 @@ package io.spg99.lifecycle.model;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Size of a compute, from small to large. The names are part of the public contract and of the journal. */
+/** The size of a compute, from small to large. The API shows these names, and the journal stores them. */
 public enum Profile {
     L1,
     L2,

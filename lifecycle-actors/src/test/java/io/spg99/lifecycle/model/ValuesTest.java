@@ -19,7 +19,7 @@ import net.jqwik.api.constraints.LongRange;
 
 class ValuesTest {
 
-    /** The rule of the contract, read word by word instead of as a pattern. */
+    /** This is the manual's rule for names, read word by word instead of as a pattern. */
     private static boolean byTheRule(String name) {
         if (name.isEmpty() || name.getBytes(StandardCharsets.UTF_8).length > 63) {
             return false;

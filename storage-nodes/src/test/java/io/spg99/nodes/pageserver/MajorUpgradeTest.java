@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.generation.DatabaseCtype;
 import io.spg99.compute.generation.WriterRules;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
 import io.spg99.nodes.pageserver.prepare.Preparer;
@@ -157,7 +157,7 @@ class MajorUpgradeTest {
                 ALTER SUBSCRIPTION detached OWNER TO readers;
                 COMMENT ON SUBSCRIPTION detached IS 'It has no source.'""");
         // The agent adds these functions to the databases of the oldest images.
-        run(agent, ClassPathText.read(ComputeNode.class, "ctype.sql"));
+        run(agent, ClassPathText.read(DatabaseCtype.class, "ctype.sql"));
         // A replay would continue the sequence at a later value.
         run(tenant, "SELECT setval('notes_id_seq', 500)");
     }

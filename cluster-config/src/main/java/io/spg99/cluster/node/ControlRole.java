@@ -11,6 +11,7 @@ import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.EarlyTokens;
+import io.spg99.lifecycle.catalog.GrantRows;
 import io.spg99.lifecycle.catalog.JobWaker;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Reconciler;
@@ -135,7 +136,7 @@ public final class ControlRole {
     /** Serves the whole API, and takes over the port of the early API if that was started. */
     void start(Catalog catalog, ShardedDatabases databases, Meter usage) throws IOException {
         this.catalog = catalog;
-        KeyRotation rotation = RotationPart.startControl(node, catalog, nodes);
+        KeyRotation rotation = RotationPart.startControl(node, catalog.platformKeys(), nodes);
         if (settings.member().tls().isPresent()) {
             AdminAccess.requireCatalog(settings.data());
         }
@@ -146,8 +147,8 @@ public final class ControlRole {
                 .join();
         revocations.ifPresent(
                 list -> node.repeat(REVOCATIONS_INTERVAL, () -> list.copyTo(catalog.platformKeys()::addRevoked)));
-        health.watch(catalog, databases);
-        watchGrants(catalog);
+        health.watch(catalog.ping(), catalog.operations(), catalog.databases(), databases);
+        watchGrants(catalog.grants());
         ControlApi services = new ControlApi(
                 catalog,
                 databases,
@@ -199,10 +200,9 @@ public final class ControlRole {
      * Revokes the keys of grants that are too wide, before the API serves. It is repeated, because a control node of
      * release 0.6.0 can still give such keys.
      */
-    private void watchGrants(Catalog catalog) {
+    private void watchGrants(GrantRows grants) {
         WideGrants wide = new WideGrants(ProviderSettings.all(node.config()));
-        Supplier<CompletionStage<?>> check =
-                () -> wide.revokeKeys(catalog.grants()).thenAccept(health::onWideGrants);
+        Supplier<CompletionStage<?>> check = () -> wide.revokeKeys(grants).thenAccept(health::onWideGrants);
         check.get().toCompletableFuture().join();
         system.scheduler()
                 .scheduleWithFixedDelay(

@@ -1,6 +1,6 @@
 package io.spg99.cluster.node;
 
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.MeterRows;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
@@ -20,14 +20,14 @@ final class Metering {
     /** The shutdown phase in which the tenants' databases have stopped and the system database still runs. */
     private static final String LAST_USAGE = "last-usage";
 
-    private final Catalog catalog;
+    private final MeterRows rows;
     private final GatewayRole gateway;
     private final MeterBook usage;
 
-    Metering(Catalog catalog, GatewayRole gateway) {
-        this.catalog = catalog;
+    Metering(MeterRows rows, GatewayRole gateway) {
+        this.rows = rows;
         this.gateway = gateway;
-        this.usage = new MeterBook(catalog.metrics(), ClusterClock.CLOCK);
+        this.usage = new MeterBook(rows, ClusterClock.CLOCK);
     }
 
     /** Database actors record their usage here, and may do so before {@link #start}. */
@@ -52,7 +52,7 @@ final class Metering {
     }
 
     private void tidy() {
-        catalog.metrics().tidy().exceptionally(failure -> {
+        rows.tidy().exceptionally(failure -> {
             LOG.info("the catalog's periodic cleanup and check of plan limits failed: reason={}", failure.toString());
             return Done.getInstance();
         });

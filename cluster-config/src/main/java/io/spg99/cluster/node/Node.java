@@ -29,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.serialization.SerializationExtension;
 
 /**
  * One member of the cluster: an ActorSystem and the roles that its settings name. Each role is a class that owns what
@@ -238,7 +239,7 @@ public final class Node {
             throws IOException {
         gaps.follow(catalog.clock());
         discovery.pageservers().onCatalogOpen(catalog.formats()::requires);
-        Metering metering = new Metering(catalog, gateway);
+        Metering metering = new Metering(catalog.metrics(), gateway);
         ShardedDatabases databases = region.orElseGet(() -> ShardedDatabases.proxy(system));
         compute.ifPresent(role -> role.hostDatabases(databases, catalog, metering.usage(), drain));
         wait.untilMemberIsUp();
@@ -253,7 +254,12 @@ public final class Node {
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
             ControlInspections.start(
-                    system, catalog, discovery.pageservers(), journal.isInSystemDatabase(), health::onScrubbed);
+                    system,
+                    catalog.integrity(),
+                    catalog.storedDatabases(SerializationExtension.get(system)),
+                    discovery.pageservers(),
+                    journal.isInSystemDatabase(),
+                    health::onScrubbed);
             control.start(catalog, databases, metering.usage());
         }
         awaitCompute.run();

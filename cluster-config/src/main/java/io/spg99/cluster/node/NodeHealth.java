@@ -4,7 +4,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.base.actor.OnFailure;
 import io.spg99.cluster.health.StallWatch;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.CatalogPing;
+import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.lifecycle.http.ClusterFigures;
@@ -81,15 +83,15 @@ final class NodeHealth implements Health {
     }
 
     /** Pings the catalog, reads which builds are in use, and looks for stalls, until the node stops. */
-    void watch(Catalog catalog, ShardedDatabases databases) {
-        RepeatedCheck ping = new RepeatedCheck(catalog.ping()::run, this::onPinged);
+    void watch(CatalogPing catalog, OperationRows operations, DatabaseRows rows, ShardedDatabases databases) {
+        RepeatedCheck ping = new RepeatedCheck(catalog::run, this::onPinged);
         ping.run();
         StallWatch.Ports ports = new StallWatch.Ports(
                 () -> catalogAnswers,
                 databases::coordinatorAnswers,
                 databases::unanswered,
                 databases::describe,
-                () -> catalog.operations().runningWithoutReports(WATCHED_OPERATIONS),
+                () -> operations.runningWithoutReports(WATCHED_OPERATIONS),
                 checks::onStalls,
                 SteadyClock.CLOCK);
         node.spawn(
@@ -103,8 +105,7 @@ final class NodeHealth implements Health {
                 .scheduleWithFixedDelay(
                         Duration.ZERO,
                         BUILDS_INTERVAL,
-                        new RepeatedCheck(
-                                () -> catalog.databases().builds().thenAccept(checks::onUsedBuilds), passed -> {}),
+                        new RepeatedCheck(() -> rows.builds().thenAccept(checks::onUsedBuilds), passed -> {}),
                         system.executionContext());
     }
 

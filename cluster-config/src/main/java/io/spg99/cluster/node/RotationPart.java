@@ -6,7 +6,7 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.cluster.rotation.NodeCertificates;
 import io.spg99.cluster.rotation.Rotations;
-import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.PlatformKeyRows;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.storage.thread.Blocking;
@@ -38,7 +38,7 @@ final class RotationPart {
     }
 
     /** Blocks. */
-    static KeyRotation startControl(NodeContext node, Catalog catalog, ClusterNodes nodes) throws IOException {
+    static KeyRotation startControl(NodeContext node, PlatformKeyRows keys, ClusterNodes nodes) throws IOException {
         NodeSettings settings = node.settings();
         // Without TLS between members this is dev, whose other processes read its own pki directory.
         ClusterNodes involved = settings.member().tls().isPresent()
@@ -47,7 +47,7 @@ final class RotationPart {
                         .filter(other -> other.name().equals(settings.name()))
                         .toList();
         return rotations(node, new SelfIssued(node.pki().authority().orElseThrow(), settings.externalHosts()))
-                .startControl(settings.data(), catalog.platformKeys(), involved);
+                .startControl(settings.data(), keys, involved);
     }
 
     private static Rotations rotations(NodeContext node, NodeCertificates certificates) {

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.IntegrityRows;
 import io.spg99.lifecycle.catalog.StoredDatabases;
 import io.spg99.lifecycle.scrub.Scrubber;
@@ -21,7 +20,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.serialization.SerializationExtension;
 
 /** Looks up the timelines of a database in the journal, and has a Pageserver verify or repair them. */
 public final class ControlInspections {
@@ -50,22 +48,18 @@ public final class ControlInspections {
      */
     public static void start(
             ActorSystem<?> system,
-            Catalog catalog,
+            IntegrityRows rows,
+            StoredDatabases stored,
             PageserverDirectory directory,
             boolean hasSystemDatabase,
             Consumer<Scrubber.Status> status) {
         HistoryClient pageservers = new HistoryClient(directory, system.scheduler());
         Supervisor.of(system).spawn(pageservers.follow(), "scrubber-directory", OnFailure.RESTART);
-        ControlInspections inspections = new ControlInspections(
-                catalog.integrity(),
-                catalog.storedDatabases(SerializationExtension.get(system)),
-                pageservers,
-                hasSystemDatabase);
+        ControlInspections inspections = new ControlInspections(rows, stored, pageservers, hasSystemDatabase);
         Duration interval = system.settings().config().getDuration("spg99.scrub.interval");
         Supervisor.of(system)
                 .spawn(
-                        Scrubber.create(
-                                new Scrubber.Ports(catalog.integrity(), inspections::inspect, status, interval)),
+                        Scrubber.create(new Scrubber.Ports(rows, inspections::inspect, status, interval)),
                         "scrubber",
                         OnFailure.RESTART);
     }

@@ -158,14 +158,15 @@ class RotationPartTest {
                 Catalog one = open(postgres, key);
                 Catalog two = open(postgres, key)) {
             NewTenant tenant = get(one.tenants().create("acme"));
-            KeyRotation rotation = RotationPart.startControl(start("db1", Role.CONTROL, ca, key), one, () -> listed);
+            KeyRotation rotation =
+                    RotationPart.startControl(start("db1", Role.CONTROL, ca, key), one.platformKeys(), () -> listed);
             NodeContext db2 = start("db2", Role.CONTROL, join("db2", Role.CONTROL, ca, key), key);
             IssuedIdentities issued = (IssuedIdentities) join("gw", Role.GATEWAY, ca, key);
             RotationPart.start(start("gw", Role.GATEWAY, issued, key), issued);
             String refusal = assertThrows(RuntimeException.class, () -> get(rotation.rotateMasterKey(Optional.empty())))
                     .toString();
             assertTrue(refusal.contains("db2 is still starting"), refusal);
-            RotationPart.startControl(db2, two, () -> listed);
+            RotationPart.startControl(db2, two.platformKeys(), () -> listed);
 
             for (KeyRotation.CaStep step : KeyRotation.CaStep.values()) {
                 complete(() -> rotation.rotateCa(step));
@@ -183,7 +184,7 @@ class RotationPartTest {
                     get(two.tenants().credentials(tenant.tenant().id())));
             // A new member's handshakes succeed only if the running members show their new certificates.
             NodeContext late = start("db3", Role.CONTROL, join("db3", Role.CONTROL, ca, key), key);
-            assertThrows(UserError.class, () -> RotationPart.startControl(late, two, () -> listed));
+            assertThrows(UserError.class, () -> RotationPart.startControl(late, two.platformKeys(), () -> listed));
         }
     }
 }

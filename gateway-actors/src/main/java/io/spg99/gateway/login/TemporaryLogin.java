@@ -1,5 +1,6 @@
 package io.spg99.gateway.login;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -57,5 +58,10 @@ public record TemporaryLogin(
 
     public boolean hasExpiredAt(Instant now) {
         return !expiresAt.isAfter(now);
+    }
+
+    /** Returns the time until the expiry, rounded up so that a timer with this delay never fires early. */
+    public long millisLeftAt(Instant now) {
+        return Duration.between(now, expiresAt).toMillis() + 1;
     }
 }

@@ -25,7 +25,7 @@ final class BackendCancel extends ChannelInboundHandlerAdapter {
     }
 
     /** Ends when the request was delivered, or could not be: nobody is told which, as with PostgreSQL. */
-    static CompletionStage<Done> send(GatewayContext gateway, Lease lease, BackendLogin.LoggedIn key, EventLoop loop) {
+    static CompletionStage<Done> send(BackendContext gateway, Lease lease, BackendLogin.LoggedIn key, EventLoop loop) {
         CompletableFuture<Done> done = new CompletableFuture<>();
         long limitMillis =
                 gateway.settings().times().backendConnect().multipliedBy(2).toMillis();

@@ -83,7 +83,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     /** It is about to end, or its settings have changed: either way a new connection is better. */
     private static final String UNASKED = "the backend sent an unexpected message";
 
-    private final GatewayContext gateway;
+    private final BackendContext gateway;
     private final Lease lease;
     private final Map<String, String> parameters;
     private final Listener listener;
@@ -105,7 +105,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     private BackendLogin.LoggedIn key = new BackendLogin.LoggedIn(0, 0);
 
     private BackendConnection(
-            GatewayContext gateway, Lease lease, Map<String, String> parameters, Listener listener, boolean ahead) {
+            BackendContext gateway, Lease lease, Map<String, String> parameters, Listener listener, boolean ahead) {
         this.ahead = ahead;
         admitted = !ahead;
         this.gateway = gateway;
@@ -116,18 +116,18 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
 
     /** Begins to connect. */
     static BackendConnection connect(
-            GatewayContext gateway, Lease lease, Map<String, String> parameters, EventLoop loop, Listener listener) {
+            BackendContext gateway, Lease lease, Map<String, String> parameters, EventLoop loop, Listener listener) {
         return connect(new BackendConnection(gateway, lease, parameters, listener, false), loop);
     }
 
     /** Connects and logs in ahead of an expected lease, and then waits for it. */
     static BackendConnection connectAhead(
-            GatewayContext gateway, Lease expected, Map<String, String> parameters, EventLoop loop, Listener listener) {
+            BackendContext gateway, Lease expected, Map<String, String> parameters, EventLoop loop, Listener listener) {
         return connect(new BackendConnection(gateway, expected, parameters, listener, true), loop);
     }
 
     private static BackendConnection connect(BackendConnection connection, EventLoop loop) {
-        GatewayContext gateway = connection.gateway;
+        BackendContext gateway = connection.gateway;
         gateway.metrics().backendConnects.increment();
         open(gateway, connection.lease, loop, connection, connection::opened);
         connection.timeout = loop.schedule(
@@ -171,7 +171,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
      * @param whenOpened runs on the loop when the connect has begun
      */
     static void open(
-            GatewayContext gateway,
+            BackendContext gateway,
             Lease lease,
             EventLoop loop,
             ChannelInboundHandlerAdapter handler,
@@ -184,14 +184,14 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     }
 
     private static ChannelFuture channelTo(
-            GatewayContext gateway, Lease lease, EventLoop loop, ChannelInboundHandlerAdapter handler) {
+            BackendContext gateway, Lease lease, EventLoop loop, ChannelInboundHandlerAdapter handler) {
         WriterLocation writer = lease.writer();
         long limitMillis = gateway.settings().times().backendConnect().toMillis();
         Bootstrap bootstrap = new Bootstrap()
                 .group(loop)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(limitMillis))
                 .option(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
-                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, GatewayServer.WATER_MARK);
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, BackendContext.WATER_MARK);
         Optional<String> socket = writer.socket().filter(path -> Files.isWritable(Path.of(path)));
         if (gateway.unixSockets().isPresent() && socket.isPresent()) {
             return bootstrap
@@ -209,7 +209,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
                     @Override
                     protected void initChannel(SocketChannel channel) {
                         String name = gateway.settings().tls().backendName();
-                        SslHandler tls = gateway.tls().backend.newHandler(channel.alloc(), name, writer.port());
+                        SslHandler tls = gateway.tls().get().backend.newHandler(channel.alloc(), name, writer.port());
                         channel.pipeline().addLast(tls, handler);
                         LinkWatch.start(channel, LinkWatch.SILENCE);
                     }

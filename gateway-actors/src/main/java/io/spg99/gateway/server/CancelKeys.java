@@ -1,11 +1,14 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.cancel.SignalRelay;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import org.apache.pekko.Done;
 
 /**
  * The keys that clients get at their login. The secret is always the Gateway's own, so a backend's never leaves it.
@@ -24,6 +27,15 @@ final class CancelKeys {
     /** From 2^30 on, a process ID stands for another database in {@code pg_stat_activity}. */
     private static final int END_OF_TAGS = tag(1 << 30);
 
+    /** The session that a key belongs to. Any thread may call its methods. */
+    interface Target {
+        /** Handles a cancel request of the session's client. */
+        CompletionStage<Done> cancel();
+
+        /** Handles a call of pg_cancel_backend or pg_terminate_backend with the session's process ID. */
+        CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal);
+    }
+
     record Key(int processId, int secret) {
         @Override
         public String toString() {
@@ -35,10 +47,10 @@ final class CancelKeys {
     private final int tag;
 
     /** Backends on different machines can have the same process ID, so only the whole key is unique. */
-    private final Map<Key, ClientSession> byKey = new ConcurrentHashMap<>();
+    private final Map<Key, Target> byKey = new ConcurrentHashMap<>();
 
     /** The sessions whose process ID is this Gateway's own. */
-    private final Map<Integer, ClientSession> byId = new ConcurrentHashMap<>();
+    private final Map<Integer, Target> byId = new ConcurrentHashMap<>();
 
     CancelKeys(SecureRandom random) {
         this.random = random;
@@ -63,7 +75,7 @@ final class CancelKeys {
     }
 
     /** Gives the session a process ID of this Gateway. */
-    Key register(ClientSession session) {
+    Key register(Target session) {
         while (true) {
             int processId = tag << NUMBER_BITS | random.nextInt(1, 1 << NUMBER_BITS);
             if (byId.putIfAbsent(processId, session) == null) {
@@ -72,7 +84,7 @@ final class CancelKeys {
         }
     }
 
-    Key register(ClientSession session, int processId) {
+    Key register(Target session, int processId) {
         while (true) {
             Key key = new Key(processId, random.nextInt());
             if (byKey.putIfAbsent(key, session) == null) {
@@ -82,19 +94,19 @@ final class CancelKeys {
     }
 
     void remove(Key key) {
-        ClientSession session = byKey.remove(key);
+        Target session = byKey.remove(key);
         if (session != null) {
             byId.remove(key.processId(), session);
         }
     }
 
     /** The result does not tell a wrong secret from an unknown process ID. */
-    Optional<ClientSession> find(int processId, int secret) {
+    Optional<Target> find(int processId, int secret) {
         return Optional.ofNullable(byKey.get(new Key(processId, secret)));
     }
 
     /** The caller must check the rights, because no secret does. */
-    Optional<ClientSession> withId(int processId) {
+    Optional<Target> withId(int processId) {
         return Optional.ofNullable(byId.get(processId));
     }
 }

@@ -33,6 +33,22 @@ import org.slf4j.LoggerFactory;
  */
 final class ClientConnection {
 
+    /** A logged-in session, as the Gateway's stop sees it. The calls are made on the channel's event loop. */
+    interface Session {
+        /** Ends the session if it is between two transactions. It is called repeatedly before the Gateway stops. */
+        void leaveIfIdle();
+
+        /** Ends the session, whatever is in flight. */
+        void shutdown();
+    }
+
+    /** The name of the handler that checks the password, in the channel's pipeline. */
+    static final String LOGIN_HANDLER = "login";
+
+    /** The name of the admin console's handler there. */
+    static final String CONSOLE_HANDLER = "console";
+
+
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
     /** A client that does not read its last error is closed without having read it. */
@@ -81,7 +97,7 @@ final class ClientConnection {
     private final Future<?> loginTimeout;
     private Optional<Shares.Place> place;
     private boolean closing;
-    private @Nullable ClientSession session;
+    private @Nullable Session session;
 
     /** AuthenticationOk and what follows it, until the session has something else to send. */
     private @Nullable Consumer<ByteBuf> acceptance;
@@ -166,7 +182,7 @@ final class ClientConnection {
         return hasPlace() ? Optional.empty() : Optional.of(gateway.places().whyRefused(holder));
     }
 
-    void attach(ClientSession newSession) {
+    void attach(Session newSession) {
         session = newSession;
     }
 
@@ -264,27 +280,27 @@ final class ClientConnection {
 
     /** The Gateway is about to stop, and waits for transactions to end. From any thread, again and again. */
     void leaveIfIdle() {
-        end(ClientSession::leaveIfIdle, this::leaveWithoutSession);
+        end(Session::leaveIfIdle, this::leaveWithoutSession);
     }
 
     /** libpq tries no other host after a closed connection, so a client may send its startup packet and get an error. */
     private void leaveWithoutSession() {
         gatewayStops = true;
-        if (channel.pipeline().get(LoginHandler.class) != null) {
+        if (channel.pipeline().get(LOGIN_HANDLER) != null) {
             refuseForStop();
-        } else if (channel.pipeline().get(ConsoleSession.class) != null) {
+        } else if (channel.pipeline().get(CONSOLE_HANDLER) != null) {
             channel.close();
         }
     }
 
     /** The Gateway stops. From any thread. */
     void shutdown() {
-        end(ClientSession::shutdown, channel::close);
+        end(Session::shutdown, channel::close);
     }
 
-    private void end(Consumer<ClientSession> way, Runnable withoutSession) {
+    private void end(Consumer<Session> way, Runnable withoutSession) {
         channel.eventLoop().execute(() -> {
-            ClientSession running = session;
+            Session running = session;
             if (running != null) {
                 way.accept(running);
             } else {

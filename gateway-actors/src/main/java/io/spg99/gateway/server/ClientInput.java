@@ -82,7 +82,7 @@ final class ClientInput {
                 client.config().setAutoRead(false);
             }
         } else if (!client.config().isAutoRead()
-                && (server == null || server.backend().isWritable())) {
+                && (server == null || server.isWritable())) {
             client.config().setAutoRead(true);
         }
     }

@@ -62,15 +62,16 @@ final class ClientRelay implements ServerConnection.Receiver {
     private final ClientInput input;
     private final ClientOutput output;
     private final SessionProtocol protocol;
+    private final PoolMembership membership;
     private final Listener listener;
-    private ServerPool pool;
+    
 
     /** A read of the client's channel is in progress. Its end flushes what was forwarded. */
     private boolean reading;
 
     ClientRelay(
             ClientConnection connection,
-            ServerPool pool,
+            PoolMembership membership,
             SessionState state,
             SessionStatus status,
             ClientInput input,
@@ -85,11 +86,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         this.protocol = protocol;
         this.listener = listener;
         client = connection.channel;
-        this.pool = pool;
-    }
-
-    void movedTo(ServerPool next) {
-        pool = next;
+        this.membership = membership;
     }
 
     // ---- client to server
@@ -101,8 +98,8 @@ final class ClientRelay implements ServerConnection.Receiver {
             return;
         }
         reading = true;
-        pool.traffic().receivedFromClient(bytes.readableBytes());
-        pool.activity().markActive(status);
+        membership.pool().traffic().receivedFromClient(bytes.readableBytes());
+        membership.pool().markActive(status);
         input.append(bytes);
         proceed();
     }
@@ -139,7 +136,7 @@ final class ClientRelay implements ServerConnection.Receiver {
     private boolean heldBack() {
         // A freeze also holds a listener. A session that blocks the switchover goes on, as it may end what pins it.
         boolean frozen = state.is(Phase.ACTIVE)
-                && pool.freeze().holdsTransactions()
+                && membership.pool().freeze().holdsTransactions()
                 && !status.running()
                 && !status.blocksSwitchover();
         // A client that does not read its answers begins no further transaction, whose answers would pile up.
@@ -179,7 +176,7 @@ final class ClientRelay implements ServerConnection.Receiver {
     private void flushServer() {
         ServerConnection server = state.server();
         if (server != null && state.is(Phase.ACTIVE)) {
-            server.backend().flush();
+            server.flush();
         }
     }
 
@@ -215,7 +212,7 @@ final class ClientRelay implements ServerConnection.Receiver {
     void clientWritabilityChanged() {
         ServerConnection server = state.server();
         if (server != null && !state.is(Phase.ABANDONED)) {
-            server.backend().setReading(client.isWritable());
+            server.setReading(client.isWritable());
         }
         if (client.isWritable() && state.is(Phase.IDLE)) {
             proceedLater();
@@ -266,7 +263,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         }
         if (status.replicates()) {
             // A freeze may have waited for the command that has ended, or for the stream to begin.
-            pool.freeze().reportDraining();
+            membership.pool().freeze().reportDraining();
         }
         if (!status.dedicated() && protocol.transactionOver()) {
             // Flush now, because the end of this read is reported to the connection's next session.
@@ -300,13 +297,13 @@ final class ClientRelay implements ServerConnection.Receiver {
     private void pauseIfUnread() {
         ServerConnection server = state.server();
         if (server != null && !client.isWritable()) {
-            server.backend().setReading(false);
+            server.setReading(false);
         }
     }
 
     private void countSent(ByteBuf bytes) {
         if (!connection.fromApi) {
-            pool.traffic().sentToClient(bytes.readableBytes());
+            membership.pool().traffic().sentToClient(bytes.readableBytes());
         }
     }
 }

@@ -186,7 +186,7 @@ final class ClientRequests {
             int end = index + reader.length();
             if (server == null) {
                 outcome = withoutServer(unit);
-            } else if (responses.full() || !server.backend().isWritable()) {
+            } else if (responses.full() || !server.isWritable()) {
                 // A short Bind can cause a long Parse, so the size of the input does not limit what is written.
                 outcome = Outcome.BLOCKED;
             } else if (replicates && reader.type() == Protocol.QUERY && unit != FrontendReader.Unit.PART) {
@@ -227,7 +227,7 @@ final class ClientRequests {
         ClientMessages.query(query, order);
         message.insert(query);
         responses.add(OWN_QUERY);
-        server.forgetUnnamed();
+        server.statements().forgetUnnamed();
     }
 
     /** Drops what is left of a failed COPY, as PostgreSQL does. */

@@ -40,13 +40,15 @@ record ClusterLink(
         Cancellable reload) {
 
     static ClusterLink open(
-            GatewayContext gateway,
+            ServerPools pools,
+            
             ActorSystem<?> system,
             TenantDirectory tenants,
             DatabaseLeases databases,
             LeaseSettings leases,
             LeaseMetrics metrics) {
-        CurrentTls tls = gateway.currentTls();
+        CurrentTls tls = pools.gateway().tls();
+        CancelRouter router = pools.gateway().cancels();
         return new ClusterLink(
                 system,
                 tenants,
@@ -57,22 +59,22 @@ record ClusterLink(
                                 OnFailure.END_NODE_UNTIL_DONE),
                 Supervisor.of(system)
                         .spawn(
-                                CancelRelay.create(gateway.cancelKeys().tagsOfCancelRequests(), gateway::cancelHere),
+                                CancelRelay.create(router.keys().tagsOfCancelRequests(), router::cancelHere),
                                 leases.gateway() + "-cancels",
                                 OnFailure.RESTART_UNTIL_DONE),
                 Supervisor.of(system)
                         .spawn(
-                                SignalRelay.create(gateway.cancelKeys().tag(), gateway::signalHere),
+                                SignalRelay.create(router.keys().tag(), router::signalHere),
                                 leases.gateway() + "-signals",
                                 OnFailure.RESTART_UNTIL_DONE),
                 Supervisor.of(system)
                         .spawn(
-                                ClientService.create(new GatewayClients(gateway)),
+                                ClientService.create(new GatewayClients(pools)),
                                 leases.gateway() + "-clients",
                                 OnFailure.RESTART_UNTIL_DONE),
                 Supervisor.of(system)
                         .spawn(
-                                ListenerService.create(gateway.pools()::listenAgain),
+                                ListenerService.create(pools::listenAgain),
                                 leases.gateway() + "-listeners",
                                 OnFailure.RESTART_UNTIL_DONE),
                 system.scheduler()

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** A Gateway's link to its cluster: while there is none, as its node has been excluded, questions wait for the next one. */
-final class ClusterLinks implements TenantDirectory {
+final class ClusterLinks implements TenantDirectory, CancelRouter.Peers {
 
     /** Less than clients wait for an answer to their login. */
     private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -85,12 +85,14 @@ final class ClusterLinks implements TenantDirectory {
         return ask(link -> link.tenants().isAdministrator(apiKey));
     }
 
-    /** Cancels what a session of another Gateway does; false if none has this key. */
+    @Override
+    public
     CompletionStage<Boolean> cancel(int processId, int secret) {
         return ask(link -> CancelRelay.forward(link.system(), CancelKeys.tag(processId), processId, secret));
     }
 
-    CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
+    @Override
+    public CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
         return ask(link -> SignalRelay.forward(link.system(), CancelKeys.tag(signal.processId()), signal));
     }
 

@@ -164,7 +164,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     /** @return whether the session has left the queue */
     private boolean tryToServe(PooledSession session) {
-        SessionStatus status = session.status();
+        SessionView status = session.status();
         if (!status.listens() && (listenersGoFirst() || (slowStartFull() && !status.dedicated()))) {
             return false;
         }
@@ -220,7 +220,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             return;
         }
         connections.addIdle(server);
-        if (server.hasStaleName()) {
+        if (server.lastUser().hasStaleName()) {
             clearStaleNamesSoon();
         }
         freeze.reportDraining();
@@ -245,7 +245,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     /** Sees to it that pg_stat_activity does not go on showing the application_name of this session. */
     void sessionLeft(PooledSession session) {
         for (ServerConnection server : connections) {
-            if (server.sessionLeft(session.number())) {
+            if (server.lastUser().sessionLeft(session.number(), server.state().settings())) {
                 clearStaleNamesSoon();
             }
         }
@@ -260,8 +260,8 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private void clearStaleNames() {
         clearingScheduled = false;
-        for (ServerConnection server : connections.takeAllIdle(ServerConnection::hasStaleName)) {
-            server.clearName(result -> {
+        for (ServerConnection server : connections.takeAllIdle(free -> free.lastUser().hasStaleName())) {
+            server.lastUser().clearName(server, result -> {
                 if (result.failed()) {
                     drop(server);
                 } else {

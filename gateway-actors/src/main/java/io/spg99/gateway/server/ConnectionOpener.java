@@ -109,7 +109,7 @@ final class ConnectionOpener {
     }
 
     /** Opens as many shared connections as sessions of the first one's role wait, within the limits. */
-    void grow(SessionStatus first, @Nullable Lease lease) {
+    void grow(SessionView first, @Nullable Lease lease) {
         ClientRole role = first.role();
         if (lease == null || backingOff() || refused.pauses(role)) {
             return;
@@ -120,7 +120,7 @@ final class ConnectionOpener {
         for (ServerConnection server : connections.of(role)) {
             if (server.generation() == lease.generation()) {
                 PooledSession user = server.session();
-                connecting += server.connected() && !server.isClearingName() ? 0 : 1;
+                connecting += server.connected() && !server.lastUser().isClearingName() ? 0 : 1;
                 shared += server.isReserved() || (user != null && user.status().pinned()) ? 0 : 1;
                 stalled |= isStalled(server);
             }
@@ -157,7 +157,7 @@ final class ConnectionOpener {
         return server.loginWaitsLongerThan(context.gateway().settings().times().backendLogin());
     }
 
-    private boolean isOverdue(SessionStatus session) {
+    private boolean isOverdue(SessionView session) {
         return session.waitedNanos() >= context.limits().reserveDelay().toNanos();
     }
 
@@ -170,7 +170,7 @@ final class ConnectionOpener {
     }
 
     /** Counts one more connection of the session's role, in place of a free one of another role if necessary. */
-    private boolean takeRoom(SessionStatus session, int limit) {
+    private boolean takeRoom(SessionView session, int limit) {
         ClientRole role = session.role();
         if (takeFreeRoom(role, limit)) {
             return true;

@@ -46,7 +46,7 @@ final class DatabasePools {
      * For a client that comes now; it counts until {@link ServerPool#clientGone}. Sessions that must not write have a
      * pool of their own, so no server connection ever serves both kinds.
      */
-    synchronized ServerPool choose(GatewayContext gateway, String databaseId, Map<String, String> login) {
+    synchronized ServerPool choose(ServerPools all, String databaseId, Map<String, String> login) {
         boolean readOnly = login.containsKey(LoginRequest.READ_ONLY);
         ServerPool chosen = pools.stream()
                 .filter(pool -> pool.readOnly() == readOnly && pool.hasNameOf(login))
@@ -55,7 +55,7 @@ final class DatabasePools {
                 .orElseGet(() -> {
                     SharedSessionData shared = new SharedSessionData(budgets);
                     PoolContext context =
-                            new PoolContext(gateway, freeLoop(), databaseId, login, shared, Optional.empty());
+                            new PoolContext(all, freeLoop(), databaseId, login, shared, Optional.empty());
                     return add(new ServerPool(context, this));
                 });
         chosen.clientComes();

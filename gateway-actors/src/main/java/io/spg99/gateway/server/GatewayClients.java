@@ -8,9 +8,7 @@ import io.spg99.gateway.client.ClientService.Listed;
 import io.spg99.gateway.client.ConnectedClient;
 import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.login.TemporaryLogin;
-import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.PinReason;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -25,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Finds the answers of the {@link ClientService} in this Gateway's pools. It reads each pool on that pool's event loop. */
-record GatewayClients(GatewayContext gateway) implements ClientService.Sessions {
+record GatewayClients(ServerPools pools) implements ClientService.Sessions {
 
     @Override
     public CompletionStage<Listed> list(ClientService.ListClients question) {
@@ -44,13 +42,13 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
     }
 
     private ClientService.Recent recent(String databaseId) {
-        RecentRequests requests = gateway.pools().recentRequests();
+        RecentRequests requests = pools.recentRequests();
         return new ClientService.Recent(requests.instance(), requests.logins(databaseId));
     }
 
     private Listed list(PoolAdmin pool, ClientService.ListClients question) {
         List<ConnectedClient> page = connected(pool)
-                .map(session -> Map.entry(id(session.status()), session.status()))
+                .map(session -> Map.entry(session.status().clientId(), session.status()))
                 .filter(entry -> entry.getKey().compareTo(question.after()) > 0)
                 .sorted(Map.Entry.comparingByKey())
                 .limit(question.limit())
@@ -62,26 +60,18 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
     /** The session of a client that has left stays in its pool until its query has ended. */
     private static Stream<PooledSession> connected(PoolAdmin pool) {
         return pool.sessions().stream()
-                .filter(session -> !session.status().state().is(Phase.ABANDONED));
+                .filter(session -> !session.status().isAbandoned());
     }
 
-    /** The time has eleven digits until the year 2527, so IDs sort by it. The last part is the session's ID in the log. */
-    private String id(SessionStatus session) {
-        return Long.toHexString(session.connection().began.toEpochMilli()) + "-"
-                + Integer.toHexString(gateway.cancelKeys().tag()) + "-" + session.id();
-    }
-
-    private ConnectedClient describe(PoolContext pool, SessionStatus session) {
+    private ConnectedClient describe(PoolContext pool, SessionView session) {
         PoolLook.Client look = session.look();
         String state = switch (look.state()) {
             case LOGIN, WAITING -> "waiting";
             case ACTIVE -> session.idleInTransaction() ? "idle_in_transaction" : "active";
             case IDLE -> "idle";
         };
-        Optional<ServerConnection> server = Optional.ofNullable(session.state().server())
-                .or(() -> Optional.ofNullable(session.state().reserved()));
         return new ConnectedClient(
-                id(session),
+                session.clientId(),
                 pool.databaseId(),
                 pool.login().getOrDefault("database", ""),
                 session.origin(),
@@ -89,14 +79,10 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                 state,
                 session.dedicated() ? "session" : "transaction",
                 look.pinned(),
-                server.map(used -> used.key().processId()),
+                session.server().map(used -> used.key().processId()),
                 look.since(),
-                lastRequest(session),
-                session.connection().temporary.map(TemporaryLogin::id));
-    }
-
-    private static Instant lastRequest(SessionStatus session) {
-        return Instant.ofEpochMilli(session.connection().lastRequestMillis);
+                session.lastRequest(),
+                session.temporaryLogin().map(TemporaryLogin::id));
     }
 
     @Override
@@ -113,7 +99,7 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                             .filter(cause -> seen.add(List.of(cause.reason(), cause.origin())))
                             .limit(question.limit())
                             .toList());
-                    causes.addAll(gateway.pools().recentRequests().since(database, since));
+                    causes.addAll(pools.recentRequests().since(database, since));
                     return new Causes(causes);
                 });
     }
@@ -128,13 +114,13 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
                         .map(reason -> new AwakeCause(
                                 reason,
                                 session.origin(),
-                                Optional.of(id(session)),
-                                lastRequest(session),
+                                Optional.of(session.clientId()),
+                                session.lastRequest(),
                                 Optional.empty())))
                 .toList();
     }
 
-    private static List<String> reasons(SessionStatus session) {
+    private static List<String> reasons(SessionView session) {
         if (session.replicates()) {
             return List.of(AwakeCause.REPLICATION);
         }
@@ -145,7 +131,7 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
         if (session.running()) {
             reasons.add(session.idleInTransaction() ? AwakeCause.TRANSACTION : AwakeCause.RUNNING_STATEMENT);
         }
-        session.carried().held().stream()
+        session.pins().stream()
                 .filter(pin -> !pin.allowsMove())
                 .map(PinReason::label)
                 .forEach(reasons::add);
@@ -160,14 +146,14 @@ record GatewayClients(GatewayContext gateway) implements ClientService.Sessions 
 
     private boolean end(PoolAdmin pool, String clientId) {
         Optional<PooledSession> found = connected(pool)
-                .filter(session -> id(session.status()).equals(clientId))
+                .filter(session -> session.status().clientId().equals(clientId))
                 .findAny();
         found.ifPresent(PooledSession::terminate);
         return found.isPresent();
     }
 
     private <T> CompletionStage<List<T>> inPools(Predicate<PoolContext> wanted, Function<PoolAdmin, T> task) {
-        List<CompletableFuture<T>> results = gateway.pools().all().stream()
+        List<CompletableFuture<T>> results = pools.all().stream()
                 .map(ServerPool::admin)
                 .filter(pool -> wanted.test(pool.context()))
                 .map(pool -> CompletableFuture.supplyAsync(

@@ -44,12 +44,6 @@ final class GatewayMetrics {
         registry.gauge("spg99.pool.total.conns", backends);
     }
 
-    /** Free server connections and the memory of sessions are counted by the pools. */
-    void countIdle(MeterRegistry registry, ServerPools pools) {
-        registry.gauge("spg99.pool.idle.conns", pools, ServerPools::idle);
-        registry.gauge("spg99.session.memory.bytes", pools, ServerPools::sessionBytes);
-    }
-
     /** A session keeps its server connection for this reason from now on. */
     void pinned(PinReason reason) {
         Counter counter = pinned.get(reason);

@@ -12,7 +12,6 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -30,7 +29,6 @@ import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.LeaseMetrics;
 import io.spg99.gateway.lease.LeaseSettings;
 import io.spg99.gateway.login.ApiMark;
-import io.spg99.gateway.login.LoginBackoff;
 import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.storage.share.Shares;
@@ -44,11 +42,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -59,14 +54,13 @@ public final class GatewayServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatewayServer.class);
 
-    /** Bytes written but not taken by a peer, at which reading from the other side stops, and resumes. */
-    static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(64 * 1024, 256 * 1024);
-
     /** Connections the kernel keeps for us while the loops are busy. */
     private static final int BACKLOG = 1_024;
 
     private final MultiThreadIoEventLoopGroup loops;
-    private final GatewayContext context;
+    private final ClusterLinks cluster;
+    private final ServerPools pools;
+    private final ClientConnections clients;
     private final ServerBootstrap bootstrap;
     private volatile Channel listener;
     private volatile Optional<Channel> socket = Optional.empty();
@@ -79,14 +73,18 @@ public final class GatewayServer {
 
     private GatewayServer(
             MultiThreadIoEventLoopGroup loops,
-            GatewayContext context,
+            ClusterLinks cluster,
+            ServerPools pools,
+            ClientConnections clients,
             ServerBootstrap bootstrap,
             Channel listener,
             LeaseSettings leases,
             LeaseMetrics leaseMetrics,
             CompositeMeterRegistry meters) {
         this.loops = loops;
-        this.context = context;
+        this.cluster = cluster;
+        this.pools = pools;
+        this.clients = clients;
         this.bootstrap = bootstrap;
         this.listener = listener;
         this.leases = leases;
@@ -166,28 +164,21 @@ public final class GatewayServer {
         ChannelFactory<ServerSocketChannel> listeners =
                 epoll ? EpollServerSocketChannel::new : NioServerSocketChannel::new;
         ClusterLinks cluster = new ClusterLinks();
-        GatewayContext context = new GatewayContext(
-                cluster,
+        BackendContext backend = new BackendContext(
                 settings,
                 tls,
-                mocks,
-                new LoginBackoff(settings.backoff(), System::nanoTime),
                 new GatewayMetrics(metrics),
-                new CancelKeys(random),
-                random,
                 sockets,
                 epoll ? Optional.of(EpollDomainSocketChannel::new) : Optional.empty(),
-                ConcurrentHashMap.newKeySet(),
                 new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, /* stayClosed= */ true),
-                new ClientPlaces(settings.limits(), System::nanoTime),
-                new AtomicLong(),
-                new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())),
-                new LoginWatch(cluster, loops.next()),
-                new AtomicReference<>(Optional.empty()));
-        context.metrics().countIdle(metrics, context.pools());
-        forgetOldRequests(
-                loops, context.pools().recentRequests(), settings.pool().rememberRequests());
-        cluster.set(ClusterLink.open(context, system, tenants, databases, leaseSettings, leaseMetrics));
+                cluster::registry,
+                new CancelRouter(new CancelKeys(random), cluster));
+        ServerPools pools = new ServerPools(
+                backend, () -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount()));
+        ClientConnections clients = new ClientConnections( pools, cluster, mocks, random, loops.next());
+        pools.registerGauges(metrics);
+        forgetOldRequests(loops, pools.recentRequests(), settings.pool().rememberRequests());
+        cluster.set(ClusterLink.open(pools, system, tenants, databases, leaseSettings, leaseMetrics));
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops)
                 .channelFactory(listeners)
@@ -196,13 +187,13 @@ public final class GatewayServer {
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
-                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-                .childHandler(new ClientInitializer(context));
+                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, BackendContext.WATER_MARK)
+                .childHandler(clients.initializer());
         bootstrap.bind(settings.host(), settings.port()).addListener(bound -> {
             if (bound.isSuccess()) {
                 Channel listener = ((ChannelFuture) bound).channel();
                 GatewayServer server =
-                        new GatewayServer(loops, context, bootstrap, listener, leaseSettings, leaseMetrics, metrics);
+                        new GatewayServer(loops, cluster, pools, clients, bootstrap, listener, leaseSettings, leaseMetrics, metrics);
                 LOG.info(
                         "Gateway {} listens on {}:{}, TLS by {}, {}",
                         name,
@@ -258,7 +249,7 @@ public final class GatewayServer {
      */
     public void trustSocketIn(Path directory, String owner) throws IOException {
         socket.ifPresent(former -> former.close().awaitUninterruptibly());
-        socket = Optional.of(TrustedSocket.listen(context, loops, directory.resolve(".s.PGSQL." + port()), owner));
+        socket = Optional.of(clients.listenOnTrustedSocket( loops, directory.resolve(".s.PGSQL." + port()), owner));
     }
 
     /**
@@ -271,13 +262,13 @@ public final class GatewayServer {
         if (stopping.get()) {
             return CompletableFuture.completedFuture(Done.getInstance());
         }
-        context.cluster().lose();
-        return context.cluster().latest().leave();
+        cluster.lose();
+        return cluster.latest().leave();
     }
 
     /** From now on, the bytes sent to sessions with this mark are not counted here. */
     public void accept(ApiMark mark) {
-        context.apiMark().set(Optional.of(mark));
+        clients.accept(mark);
     }
 
     /** Continues in another ActorSystem, after {@link #leaveCluster}. */
@@ -285,12 +276,12 @@ public final class GatewayServer {
             ActorSystem<?> system, TenantDirectory tenants, DatabaseLeases databases, MeterRegistry counting) {
         List.copyOf(meters.getRegistries()).forEach(meters::remove);
         meters.add(counting);
-        context.cluster().set(ClusterLink.open(context, system, tenants, databases, leases, leaseMetrics));
-        context.pools().all().forEach(ServerPool::clusterJoined);
+        cluster.set(ClusterLink.open(pools, system, tenants, databases, leases, leaseMetrics));
+        pools.clusterJoined();
         LOG.info(
                 "Gateway {} has rejoined the cluster: clients={}",
                 leases.gateway(),
-                context.connections().size());
+                clients.size());
     }
 
     /** The port it listens on. */
@@ -300,17 +291,17 @@ public final class GatewayServer {
 
     /** Returns how many sessions have a login that ends. */
     int watchedSessions() {
-        return context.loginWatch().size();
+        return clients.watchedSessions();
     }
 
     /** Returns the database with the most clients, by its ID, while the Gateway is full or has just refused a client. */
     public Optional<Shares.Holding> largestIfFull() {
-        return context.places().largestIfFull();
+        return clients.largestIfFull();
     }
 
     /** Returns the traffic since the last call. It lags by a second, and is complete once the Gateway has stopped. */
     public List<Traffic> takeTraffic() {
-        return context.pools().takeTraffic();
+        return pools.takeTraffic();
     }
 
     /**
@@ -321,7 +312,7 @@ public final class GatewayServer {
         if (!stopping.compareAndSet(false, true)) {
             return stopped;
         }
-        context.cluster().latest().close();
+        cluster.latest().close();
         socket.ifPresent(Channel::close);
         listener.close().addListener(closed -> {
             long deadline = System.nanoTime() + timeout.toNanos();
@@ -332,25 +323,22 @@ public final class GatewayServer {
 
     /** Renews all leases at once, because a node with databases is gone. */
     public void renewLeases() {
-        context.registry().tell(GatewayRegistry.RenewAll.INSTANCE);
+        cluster.registry().tell(GatewayRegistry.RenewAll.INSTANCE);
     }
 
     private void awaitClosed(long deadline) {
         boolean late = System.nanoTime() - deadline >= 0;
         if (late) {
-            context.connections().forEach(connection -> {
-                connection.shutdown();
-                connection.channel.close();
-            });
+            clients.cut();
         } else {
-            context.connections().forEach(ClientConnection::leaveIfIdle);
+            clients.leaveIfIdle();
         }
-        if (late || context.connections().isEmpty()) {
+        if (late || clients.size() == 0) {
             // The loops do what they were given before they end.
-            context.pools().all().forEach(pool -> pool.loop().execute(pool.traffic()::publish));
+            pools.publishTraffic();
             // The actor system may be gone already, in which case the Stop gets no reply.
             loops.schedule(this::stopLoops, 1, TimeUnit.SECONDS);
-            context.registry().tell(new GatewayRegistry.Stop(this::stopLoops));
+            cluster.registry().tell(new GatewayRegistry.Stop(this::stopLoops));
         } else {
             loops.schedule(() -> awaitClosed(deadline), 20, TimeUnit.MILLISECONDS);
         }
@@ -358,7 +346,7 @@ public final class GatewayServer {
 
     private void stopLoops() {
         // A loop that is told to end while it runs a task closes none of its channels.
-        context.backends()
+        pools.gateway().backends()
                 .close()
                 .addListener(closed -> loops.shutdownGracefully(0, 2, TimeUnit.SECONDS)
                         .addListener(done -> stopped.complete(Done.getInstance())));

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.login.TemporaryLogin;
+import io.spg99.storage.time.ClusterClock;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -34,7 +35,7 @@ final class LoginEnd {
 
     /** The text has the time that is left instead of the expiry, so the server's clock does not matter. */
     private static String describe(Optional<TemporaryLogin> named) {
-        return named.map(known -> known.id() + " " + LoginWatch.millisLeft(known))
+        return named.map(known -> known.id() + " " + known.millisLeftAt(ClusterClock.now()))
                 .orElse("");
     }
 

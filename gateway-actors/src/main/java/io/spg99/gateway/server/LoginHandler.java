@@ -124,7 +124,7 @@ final class LoginHandler extends ByteToMessageDecoder {
                 return;
             }
             state = State.DONE;
-            ctx.pipeline().replace(this, "console", new ConsoleSession(connection, user));
+            ctx.pipeline().replace(this, ClientConnection.CONSOLE_HANDLER, new ConsoleSession(connection, user));
             return;
         }
         askDirectory(ctx);
@@ -500,7 +500,7 @@ final class LoginHandler extends ByteToMessageDecoder {
                     connection.inDatabase);
         }
         ClientSession session = session(known, found);
-        connection.attach(session);
+        connection.attach(session.ending());
         endExchange(serverFinal);
         Optional<CancelKeys.Key> cancelKey = session.key();
         connection.acceptLater(out -> {
@@ -523,12 +523,12 @@ final class LoginHandler extends ByteToMessageDecoder {
         Map<String, String> shared = request.sharedLogin(known.owner());
         Map<String, String> own = request.ownLogin(known.pgUser());
         if (request.wantsReplica()) {
-            ReadRouter router = gateway.pools().routerOf(gateway, found.id(), shared);
+            ReadRouter router = gateway.pools().routerOf( found.id(), shared);
             connection.channel.closeFuture().addListener(closed -> router.clientGone());
             return new ClientSession(
                     connection, router.waitingPool(), router, role, own, request.settings(), dedicated);
         }
-        ServerPool pool = gateway.pools().of(gateway, found.id(), shared);
+        ServerPool pool = gateway.pools().of( found.id(), shared);
         connection.channel.closeFuture().addListener(closed -> pool.clientGone());
         return new ClientSession(connection, pool, null, role, own, request.settings(), dedicated);
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Ends the sessions of a {@link TemporaryLogin} when it expires or is revoked. An expiry needs only a timer, so it also
  * works while the catalog is away. For revocations, one question covers all sessions, and none is asked while there is
- * no such session. The servers stop the statements ({@link LoginEnd}). Any thread may call the methods.
+ * no such session. The servers stop the statements themselves. Any thread may call the methods.
  */
 final class LoginWatch {
 
@@ -39,11 +39,17 @@ final class LoginWatch {
     private static final SqlError REVOKED =
             new SqlError("57P01", "terminating connection because its login was revoked", HINT);
 
+    /** A session with a temporary login. */
+    interface Session {
+        /** Ends the session and its running statement with this error. It is called on the session's event loop. */
+        void terminate(SqlError error);
+    }
+
     private record Watched(TemporaryLogin login, EventExecutor loop, Future<?> expiry) {}
 
     private final TenantDirectory directory;
     private final EventExecutor timer;
-    private final Map<ClientSession, Watched> sessions = new ConcurrentHashMap<>();
+    private final Map<Session, Watched> sessions = new ConcurrentHashMap<>();
 
     /** Whether a question is scheduled or has no answer yet. */
     private final AtomicBoolean asking = new AtomicBoolean();
@@ -56,9 +62,8 @@ final class LoginWatch {
         this.timer = timer;
     }
 
-    /** Returns the error for a session that ends during a possible commit. If its login has ended, the error says so. */
-    static SqlError commitUnknown(SqlError cause) {
-        SqlError usual = ClientRelay.COMMIT_UNKNOWN;
+    /** Returns the usual error of a session that ends. If the cause is the end of its login, the error also says so. */
+    static SqlError withCause(SqlError usual, SqlError cause) {
         return cause.equals(EXPIRED) || cause.equals(REVOKED)
                 ? new SqlError(usual.sqlState(), usual.message() + "; " + cause.message(), usual.hint() + " " + HINT)
                 : usual;
@@ -69,18 +74,14 @@ final class LoginWatch {
         return ended.hasExpiredAt(ClusterClock.now()) ? EXPIRED : REVOKED;
     }
 
-    static long millisLeft(TemporaryLogin login) {
-        return Duration.between(ClusterClock.now(), login.expiresAt()).toMillis() + 1;
-    }
-
     /** @param loop the session's event loop, on which this is called */
-    void add(ClientSession session, TemporaryLogin login, EventExecutor loop) {
-        Future<?> expiry = loop.schedule(() -> session.terminate(EXPIRED), millisLeft(login), TimeUnit.MILLISECONDS);
+    void add(Session session, TemporaryLogin login, EventExecutor loop) {
+        Future<?> expiry = loop.schedule(() -> session.terminate(EXPIRED), login.millisLeftAt(ClusterClock.now()), TimeUnit.MILLISECONDS);
         sessions.put(session, new Watched(login, loop, expiry));
         askLater();
     }
 
-    void remove(ClientSession session) {
+    void remove(Session session) {
         Watched watched = sessions.remove(session);
         if (watched != null) {
             watched.expiry().cancel(false);

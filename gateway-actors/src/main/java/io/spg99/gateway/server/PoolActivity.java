@@ -33,7 +33,7 @@ final class PoolActivity {
         return counted;
     }
 
-    void joined(SessionStatus session) {
+    void joined(SessionView session) {
         markActive(session);
         if (session.counted()) {
             counted++;
@@ -41,7 +41,7 @@ final class PoolActivity {
         }
     }
 
-    void left(SessionStatus session) {
+    void left(SessionView session) {
         if (session.counted()) {
             counted--;
             allowingSleep = Math.min(allowingSleep, counted);
@@ -50,7 +50,7 @@ final class PoolActivity {
     }
 
     /** A client has asked for something. */
-    void markActive(SessionStatus session) {
+    void markActive(SessionView session) {
         activeSinceTick = true;
         noteRequest(session);
         if (quiet) {
@@ -60,14 +60,10 @@ final class PoolActivity {
         }
     }
 
-    private void noteRequest(SessionStatus session) {
+    private void noteRequest(SessionView session) {
         long now = System.currentTimeMillis();
-        // The clock may have been set back.
-        if (Math.abs(now - session.connection().lastRequestMillis) >= RecentRequests.RESOLUTION_MILLIS) {
-            session.connection().lastRequestMillis = now;
-            if (session.counted()) {
-                context.gateway().pools().recentRequests().add(context.databaseId(), session.origin(), now);
-            }
+        if (session.noteRequest(now) && session.counted()) {
+            context.pools().recentRequests().add(context.databaseId(), session.origin(), now);
         }
     }
 
@@ -82,7 +78,7 @@ final class PoolActivity {
     void checkQuiet() {
         boolean silent = !activeSinceTick;
         activeSinceTick = false;
-        if (silent && !quiet && sessions.stream().map(PooledSession::status).noneMatch(SessionStatus::running)) {
+        if (silent && !quiet && sessions.stream().map(PooledSession::status).noneMatch(SessionView::running)) {
             quiet = true;
             allowingSleep = (int) sessions.stream()
                     .map(PooledSession::status)

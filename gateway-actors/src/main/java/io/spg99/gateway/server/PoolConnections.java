@@ -83,7 +83,7 @@ final class PoolConnections implements Iterable<ServerConnection> {
         groups.computeIfPresent(
                 server.role().group(), (group, own) -> own.remove(server) && own.isEmpty() ? null : own);
         database.counts().closed(server.role());
-        server.endReservation();
+        server.reservation().end();
         idle.remove(server);
         return true;
     }
@@ -104,13 +104,13 @@ final class PoolConnections implements Iterable<ServerConnection> {
 
     /** Takes the free connection that suits the session best, and among equals the one used last. */
     @Nullable
-    ServerConnection takeIdle(SessionStatus session) {
+    ServerConnection takeIdle(SessionView session) {
         ServerConnection best = null;
-        SessionStatus.Fit bestFit = SessionStatus.Fit.UNUSABLE;
+        SessionView.Fit bestFit = SessionView.Fit.UNUSABLE;
         for (Iterator<ServerConnection> candidates = idle.descendingIterator(); candidates.hasNext(); ) {
             ServerConnection candidate = candidates.next();
-            SessionStatus.Fit fit = session.fit(candidate);
-            if (fit == SessionStatus.Fit.EXACT) {
+            SessionView.Fit fit = session.fit(candidate);
+            if (fit == SessionView.Fit.EXACT) {
                 candidates.remove();
                 return candidate;
             }
@@ -125,8 +125,8 @@ final class PoolConnections implements Iterable<ServerConnection> {
         return best;
     }
 
-    boolean hasIdleFor(SessionStatus session) {
-        return idle.stream().anyMatch(free -> session.fit(free) != SessionStatus.Fit.UNUSABLE);
+    boolean hasIdleFor(SessionView session) {
+        return idle.stream().anyMatch(free -> session.fit(free) != SessionView.Fit.UNUSABLE);
     }
 
     List<ServerConnection> takeAllIdle(Predicate<ServerConnection> which) {

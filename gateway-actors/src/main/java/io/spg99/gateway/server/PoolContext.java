@@ -10,17 +10,22 @@ import java.util.Optional;
 /**
  * What all parts of one pool share.
  *
+ * @param pools all pools of the Gateway
  * @param loop  the event loop to which the pool, its clients and its backends are confined
  * @param login the startup parameters of the owner's shared server connections
  * @param replica what stands in for the registry if the pool does not use the writer
  */
 record PoolContext(
-        GatewayContext gateway,
+        ServerPools pools,
         EventLoop loop,
         String databaseId,
         Map<String, String> login,
         SharedSessionData shared,
         Optional<ReplicaPool> replica) {
+
+    BackendContext gateway() {
+        return pools.gateway();
+    }
 
     /** Identifies the server. The pools of one server share its limit of connections. */
     String server() {
@@ -45,18 +50,18 @@ record PoolContext(
     }
 
     PoolContext at(ReplicaPool other) {
-        return new PoolContext(gateway, loop, databaseId, login, shared, Optional.of(other));
+        return new PoolContext(pools, loop, databaseId, login, shared, Optional.of(other));
     }
 
     GatewaySettings.Pool limits() {
-        return gateway.settings().pool();
+        return gateway().settings().pool();
     }
 
     void tell(GatewayRegistry.Command command) {
         if (replica.isPresent()) {
             replica.get().onLeaseRequest(command);
         } else {
-            gateway.registry().tell(command);
+            gateway().registry().get().tell(command);
         }
     }
 }

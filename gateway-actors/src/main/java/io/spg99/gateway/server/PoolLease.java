@@ -99,7 +99,7 @@ final class PoolLease {
     private void name(ClientOrigin client) {
         namedBackground = client.wakesInBackground();
         // Not through the context, because a read session that waits for a replica wakes the writer too.
-        context.gateway().registry().tell(new GatewayRegistry.Waiting(context.databaseId(), client));
+        context.gateway().registry().get().tell(new GatewayRegistry.Waiting(context.databaseId(), client));
     }
 
     /** Gives the lease up because its writer takes no connection. The database confirms it or names another writer. */

@@ -6,12 +6,12 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A client session as its pool sees it. The pool reads the session's {@link SessionStatus}, and acts on the session
+ * A client session as its pool sees it. The pool reads the session's {@link SessionView}, and acts on the session
  * only through these methods. All calls are made on the pool's event loop.
  */
 interface PooledSession {
 
-    SessionStatus status();
+    SessionView status();
 
     /** Identifies the session to the server connections that it has used. */
     long number();
@@ -53,6 +53,16 @@ interface PooledSession {
 
     /** The pool has removed this server connection, because its backend closed or its writer is gone. */
     void serverLost(ServerConnection server, LeaseEvent.Reason reason);
+
+    // ---- when a read session changes its pool
+
+    ServerPool pool();
+
+    /** Moves a session that has no server connection. If it waits for one, it goes on waiting in the other pool. */
+    void moveTo(ServerPool next);
+
+    /** Whether the session is pinned to a replica that may begin no transaction now. */
+    boolean waitsForReplica();
 
     // ---- ending it
 

@@ -5,6 +5,7 @@ import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
 import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.StatementCache;
+import io.spg99.gateway.session.StatementCopies;
 import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Effects;
@@ -141,7 +142,7 @@ final class PreparedStatements {
 
     private void forgetUnnamed() {
         replaceUnnamed(null);
-        message.server().forgetUnnamed();
+        message.copies().forgetUnnamed();
     }
 
     private void replaceUnnamed(@Nullable ClientStatement next) {
@@ -219,32 +220,32 @@ final class PreparedStatements {
 
     /** A text that the connection already has is prepared again, so that it is resolved against the current schema. */
     private void forwardParse(String name, int nameEnd, ClientStatement statement) {
-        ServerConnection server = message.server();
+        StatementCopies copies = message.copies();
         if (statement.unnamed) {
             replaceUnnamed(statement);
-            server.rememberUnnamed(statement);
-            responses.add(new UnnamedParse(statement, server, null));
+            copies.rememberUnnamed(statement);
+            responses.add(new UnnamedParse(statement, copies, null));
             return;
         }
         // Close it even if it is not known to be there. A client's SQL may have left it, and PostgreSQL would refuse
         // a duplicate.
         closeOnServer(statement.server);
         closeLeastRecentlyUsed();
-        responses.add(names.give(name, statement, server));
+        responses.add(names.give(name, statement, copies));
         message.rename(message.body(), nameEnd, statement.server.name());
     }
 
     private void closeOnServer(ServerStatement statement) {
-        ServerConnection server = message.server();
+        StatementCopies copies = message.copies();
         ByteBuf close = message.allocate(64);
         ClientMessages.close(close, statement.name());
         message.insert(close);
-        responses.add(new StatementReplies.OwnClose(server.copyOf(statement), server));
-        server.forget(statement);
+        responses.add(new StatementReplies.OwnClose(copies.copyOf(statement), copies));
+        copies.forget(statement);
     }
 
     private void closeLeastRecentlyUsed() {
-        message.server().eldestBeyond(maxPerServer).ifPresent(this::closeOnServer);
+        message.copies().eldestBeyond(maxPerServer).ifPresent(this::closeOnServer);
     }
 
     /**
@@ -253,24 +254,24 @@ final class PreparedStatements {
      * @return false if an answer must arrive first
      */
     boolean ensurePrepared(ClientStatement statement) {
-        ServerConnection server = message.server();
-        StatementCopy copy = server.copyOf(statement.server);
-        boolean present = statement.unnamed ? server.hasUnnamed(statement) : copy != null && copy.suits(statement);
+        StatementCopies copies = message.copies();
+        StatementCopy copy = copies.copyOf(statement.server);
+        boolean present = statement.unnamed ? copies.hasUnnamed(statement) : copy != null && copy.suits(statement);
         if (present || statement.stale || !statement.carried) {
             return true;
         }
         byte[] body = statement.bodyToPrepareAgain();
         ByteBuf own = message.allocate(body.length + 128);
         if (statement.unnamed) {
-            server.rememberUnnamed(statement);
+            copies.rememberUnnamed(statement);
         } else {
             closeOnServer(statement.server);
             closeLeastRecentlyUsed();
             copy = new StatementCopy(statement);
-            server.remember(copy);
+            copies.remember(copy);
         }
         ClientMessages.parse(own, serverName(statement), body);
-        responses.add(new StatementReplies.OwnParse(statement, server));
+        responses.add(new StatementReplies.OwnParse(statement, copies));
         if (statement.described == 0) {
             message.insert(own);
             return true;
@@ -311,7 +312,7 @@ final class PreparedStatements {
             return false;
         }
         if (statement.unnamed) {
-            message.server().forgetUnnamed();
+            message.copies().forgetUnnamed();
         }
         responses.add(new StatementReplies.Stale(request));
         message.rename(nameStart, nameEnd, NO_STATEMENT);
@@ -362,7 +363,7 @@ final class PreparedStatements {
 
     private void expectDescription(
             ResponseQueue.Kind kind, ClientStatement statement, Consumer<byte[]> parameterTypes) {
-        StatementCopy copy = message.server().copyOf(statement.server);
+        StatementCopy copy = message.copies().copyOf(statement.server);
         responses.add(new StatementReplies.ClientDescribe(kind, statement, copy, parameterTypes));
     }
 
@@ -411,7 +412,7 @@ final class PreparedStatements {
         ByteBuf query = message.allocate(64);
         ClientMessages.query(query, deallocateSql(statement));
         message.replace(query);
-        message.server().forget(statement.server);
+        message.copies().forget(statement.server);
         responses.add(names.take(name, statement).by(ResponseQueue.Kind.QUERY));
         simpleQuery();
     }
@@ -427,11 +428,11 @@ final class PreparedStatements {
         ClientMessages.parse(parse, UNNAMED, body);
         message.replace(parse);
         ClientStatement statement = new ClientStatement(unnamedStatement(body, 0), true);
-        ServerConnection server = message.server();
+        StatementCopies copies = message.copies();
         replaceUnnamed(statement);
-        server.rememberUnnamed(statement);
-        server.forget(dropped.server);
-        responses.add(new UnnamedParse(statement, server, names.take(name, dropped)));
+        copies.rememberUnnamed(statement);
+        copies.forget(dropped.server);
+        responses.add(new UnnamedParse(statement, copies, names.take(name, dropped)));
     }
 
     private static String deallocateSql(ClientStatement statement) {
@@ -440,12 +441,12 @@ final class PreparedStatements {
 
     /** DEALLOCATE needs a statement to drop. An empty text can be prepared in any transaction, even a failed one. */
     private void preparePlaceholder(ClientStatement statement) {
-        ServerConnection server = message.server();
-        if (!server.has(statement.server)) {
+        StatementCopies copies = message.copies();
+        if (!copies.has(statement.server)) {
             ByteBuf own = message.allocate(64);
             ClientMessages.close(own, statement.server.name());
             ClientMessages.parse(own, statement.server.name(), EMPTY_TEXT);
-            responses.add(new StatementReplies.OwnClose(null, server));
+            responses.add(new StatementReplies.OwnClose(null, copies));
             responses.add(new ResponseQueue.Expected(ResponseQueue.Kind.PARSE, true));
             message.insert(own);
         }
@@ -454,14 +455,14 @@ final class PreparedStatements {
     /** The answer to a client's Parse of the unnamed statement. */
     private final class UnnamedParse extends ResponseQueue.Expected {
         private final ClientStatement statement;
-        private final ServerConnection server;
+        private final StatementCopies copies;
         private final StatementNames.@Nullable Taking deallocation;
 
         /** @param deallocation the name that the statement drops, if it is a DEALLOCATE */
-        UnnamedParse(ClientStatement statement, ServerConnection server, StatementNames.@Nullable Taking deallocation) {
+        UnnamedParse(ClientStatement statement, StatementCopies copies, StatementNames.@Nullable Taking deallocation) {
             super(ResponseQueue.Kind.PARSE, false);
             this.statement = statement;
-            this.server = server;
+            this.copies = copies;
             this.deallocation = deallocation;
         }
 
@@ -480,8 +481,8 @@ final class PreparedStatements {
             if (unnamed == statement) {
                 replaceUnnamed(null);
             }
-            if (server.hasUnnamed(statement)) {
-                server.forgetUnnamed();
+            if (copies.hasUnnamed(statement)) {
+                copies.forgetUnnamed();
             }
         }
     }

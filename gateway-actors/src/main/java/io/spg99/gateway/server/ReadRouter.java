@@ -60,19 +60,19 @@ final class ReadRouter {
     /** Includes the clients that have not joined yet. */
     private final AtomicInteger clients = new AtomicInteger();
 
-    private final Set<ClientSession> sessions = new HashSet<>();
+    private final Set<PooledSession> sessions = new HashSet<>();
 
     /** The counted sessions that have logged in or begun a transaction since the last tick. */
-    private final Set<ClientSession> used = new HashSet<>();
+    private final Set<PooledSession> used = new HashSet<>();
 
     /** Whether {@link #used} has had a member since the last tick. That session may have left. */
     private boolean anyUsed;
 
     /** The sessions that have exported a snapshot, the latest one last. Their transactions may have ended since. */
-    private final SequencedSet<ClientSession> exporters = new LinkedHashSet<>();
+    private final SequencedSet<PooledSession> exporters = new LinkedHashSet<>();
 
     /** Since when each pinned session has waited for its own replica. */
-    private final Map<ClientSession, Long> heldSinceNanos = new HashMap<>();
+    private final Map<PooledSession, Long> heldSinceNanos = new HashMap<>();
 
     /** Whether the last report asked for a replica. */
     private boolean demanded;
@@ -120,19 +120,19 @@ final class ReadRouter {
     // ---- sessions
 
     /** Returns the session's first pool. */
-    ServerPool join(ClientSession session) {
+    ServerPool join(PooledSession session) {
         sessions.add(session);
         return poolForTransaction(session);
     }
 
-    void leave(ClientSession session) {
+    void leave(PooledSession session) {
         sessions.remove(session);
         used.remove(session);
         exporters.remove(session);
         heldSinceNanos.remove(session);
     }
 
-    ServerPool poolForTransaction(ClientSession session) {
+    ServerPool poolForTransaction(PooledSession session) {
         if (session.status().counted()) {
             used.add(session);
             anyUsed = true;
@@ -144,7 +144,7 @@ final class ReadRouter {
         return choose(session);
     }
 
-    void snapshotExported(ClientSession session) {
+    void snapshotExported(PooledSession session) {
         exporters.add(session);
     }
 
@@ -158,7 +158,7 @@ final class ReadRouter {
         return pool.servesReplica();
     }
 
-    private ServerPool choose(ClientSession session) {
+    private ServerPool choose(PooledSession session) {
         ServerPool exporting = poolWithSnapshotFor(session);
         if (exporting != null) {
             return exporting;
@@ -172,7 +172,7 @@ final class ReadRouter {
             return waitingPool;
         }
         if (writerPool == null || writerPool.isClosed()) {
-            writerPool = context.gateway().pools().addReadOnly(context);
+            writerPool = context.pools().addReadOnly(context);
         }
         return writerPool;
     }
@@ -181,17 +181,23 @@ final class ReadRouter {
      * A snapshot exists only on the server that has exported it. A transaction names the snapshot after it has begun,
      * which is too late to choose a server. So every transaction that may be a worker of the exporter goes there.
      */
-    private @Nullable ServerPool poolWithSnapshotFor(ClientSession session) {
+    private @Nullable ServerPool poolWithSnapshotFor(PooledSession session) {
         if (exporters.isEmpty()) {
             return null;
         }
         exporters.removeIf(exporter -> !exporter.status().hasExportedSnapshot());
-        for (ClientSession exporter : exporters.reversed()) {
-            if (exporter.status().hasSameOrigin(session.status()) && takesTransactions(exporter.pool())) {
+        for (PooledSession exporter : exporters.reversed()) {
+            if (haveSameOrigin(exporter.status(), session.status()) && takesTransactions(exporter.pool())) {
                 return exporter.pool();
             }
         }
         return null;
+    }
+
+    /** Whether both clients have the same role and connect from the same host. */
+    private static boolean haveSameOrigin(SessionView one, SessionView other) {
+        String host = one.host();
+        return one.role().name().equals(other.role().name()) && host != null && host.equals(other.host());
     }
 
     private boolean takesTransactions(ServerPool pool) {
@@ -203,7 +209,7 @@ final class ReadRouter {
         return routesKnown && replica.isUsable() && replica.isReachable();
     }
 
-    private static boolean isDump(ClientSession session) {
+    private static boolean isDump(PooledSession session) {
         return "pg_dump".equals(session.status().parameters().get("application_name"));
     }
 
@@ -240,11 +246,11 @@ final class ReadRouter {
 
     /** Moves the waiting sessions to the pools that are right now, in the order in which they began to wait. */
     private void reroute() {
-        List<ClientSession> waiting = sessions.stream()
+        List<PooledSession> waiting = sessions.stream()
                 .filter(session -> session.status().waits())
                 .sorted(Comparator.comparingLong(session -> session.status().waitingSinceNanos()))
                 .toList();
-        for (ClientSession session : waiting) {
+        for (PooledSession session : waiting) {
             // Moving one session can give a server connection to another.
             if (session.status().waits()) {
                 session.moveTo(choose(session));
@@ -255,8 +261,8 @@ final class ReadRouter {
     // ---- the database
 
     private void onRoutes(ReplicaRoutes routes) {
-        List<ClientSession> held =
-                sessions.stream().filter(ClientSession::waitsForReplica).toList();
+        List<PooledSession> held =
+                sessions.stream().filter(PooledSession::waitsForReplica).toList();
         routesNanos = System.nanoTime();
 
         routesKnown = true;
@@ -274,7 +280,7 @@ final class ReadRouter {
             waitBeganNanos = OptionalLong.empty();
         }
         reroute();
-        held.forEach(ClientSession::resume);
+        held.forEach(PooledSession::resume);
     }
 
     private void report() {
@@ -284,8 +290,8 @@ final class ReadRouter {
                 .mapToInt(replica -> replica.pool().dispatcher().queuedByLoad())
                 .sum();
         Set<ServerPool> busy = new HashSet<>();
-        for (ClientSession session : sessions) {
-            SessionStatus status = session.status();
+        for (PooledSession session : sessions) {
+            SessionView status = session.status();
             if (status.counted()) {
                 connections++;
                 waiting += status.waits() && session.pool() == waitingPool ? 1 : 0;
@@ -311,7 +317,7 @@ final class ReadRouter {
     }
 
     private void onTick() {
-        if (isUnused() && context.gateway().pools().removeUnusedRouter(context.databaseId())) {
+        if (isUnused() && context.pools().removeUnusedRouter(context.databaseId())) {
             context.tell(new GatewayRegistry.EndDemand(receiver));
             return;
         }
@@ -336,7 +342,7 @@ final class ReadRouter {
     }
 
     private void endSessionsHeldTooLong(long nowNanos) {
-        for (ClientSession session : List.copyOf(sessions)) {
+        for (PooledSession session : List.copyOf(sessions)) {
             if (!session.waitsForReplica() || !session.status().hasUnforwardedInput()) {
                 heldSinceNanos.remove(session);
             } else if (nowNanos - heldSinceNanos.computeIfAbsent(session, first -> nowNanos) >= waitLimitNanos) {

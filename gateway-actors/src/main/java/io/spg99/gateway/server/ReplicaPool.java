@@ -33,7 +33,7 @@ final class ReplicaPool {
     ReplicaPool(PoolContext router, String id, Runnable whenUnleased) {
         this.id = id;
         this.whenUnleased = whenUnleased;
-        pool = new ServerPool(router.at(this), router.gateway().pools().newGroup(router.gateway()));
+        pool = new ServerPool(router.at(this), router.pools().newGroup());
     }
 
     String id() {

@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.spg99.gateway.session.StatementCopies;
 import io.spg99.gateway.wire.PlainRequests;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.SqlScanner;
@@ -42,7 +43,12 @@ final class RequestCursor {
         server = null;
     }
 
-    ServerConnection server() {
+    /** Returns the prepared statements of the server connection that gets the bytes. */
+    StatementCopies copies() {
+        return server().statements();
+    }
+
+    private ServerConnection server() {
         return Objects.requireNonNull(server);
     }
 
@@ -109,7 +115,7 @@ final class RequestCursor {
     /** Sends the Gateway's own messages before the current one. */
     void insert(ByteBuf messages) {
         writeRun(start);
-        server().backend().write(messages);
+        server().write(messages);
     }
 
     /** Sends another message in place of the current one. */
@@ -132,7 +138,7 @@ final class RequestCursor {
 
     private void writeRun(int to) {
         if (to > runStart) {
-            server().backend().write(in().retainedSlice(runStart, to - runStart));
+            server().write(in().retainedSlice(runStart, to - runStart));
             runStart = to;
         }
     }

@@ -6,13 +6,11 @@ import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.gateway.session.BackendReport;
-import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.LoginReport;
 import io.spg99.gateway.session.NotificationReport;
 import io.spg99.gateway.session.ServerSession;
 import io.spg99.gateway.session.ServerStatement;
-import io.spg99.gateway.session.Settings;
-import io.spg99.gateway.session.StatementCopy;
+import io.spg99.gateway.session.StatementCopies;
 import io.spg99.gateway.wire.BackendLogin;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.InternalQuery;
@@ -20,7 +18,6 @@ import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -72,6 +69,9 @@ final class ServerConnection implements BackendConnection.Listener {
         void backendWritable(boolean writable);
     }
 
+    /** A query of the Gateway that is in flight, and who waits for its result. */
+    private record OwnQuery(InternalQuery answer, Consumer<InternalQuery.Result> whenDone) {}
+
     private static final String STANDBY = "in_hot_standby";
 
     private static final SqlError NOT_READ_ONLY = new SqlError(
@@ -98,8 +98,7 @@ final class ServerConnection implements BackendConnection.Listener {
     private @Nullable BackendConnection backend;
     private @Nullable PooledSession session;
     private @Nullable Receiver receiver;
-    private @Nullable InternalQuery query;
-    private @Nullable Consumer<InternalQuery.Result> done;
+    private @Nullable OwnQuery query;
     /** Cancel requests in flight. They must not hit the next session, so the connection is not assigned meanwhile. */
     private int cancels;
 
@@ -117,25 +116,12 @@ final class ServerConnection implements BackendConnection.Listener {
     private final ServerSession state = new ServerSession();
     /** The parameters that PostgreSQL reports; interned by the pool. */
     private Map<String, String> reported = Map.of();
-    /** Named prepared statements, the least recently used first. */
-    private final LinkedHashMap<ServerStatement, StatementCopy> prepared = new LinkedHashMap<>(16, 0.75f, true);
-
+    
     private NotificationReport notifications = NotificationReport.NONE;
 
-    private @Nullable ClientStatement unnamed;
-    /** The number of the session that used this connection last; zero at first. */
-    private long lastUser;
-
-    /** How often the backend's clients have called pg_backend_pid. */
-    private long processIdReads;
-
-    /** The session that knows the backend's process ID. No other session may use the connection. */
-    private @Nullable SessionState reservedFor;
-
-    /** The backend may show the application_name of a session that has left the pool. */
-    private boolean staleName;
-
-    private boolean clearingName;
+    private final StatementCopies statements = new StatementCopies();
+    private final Reservation reservation = new Reservation(this);
+    private final LastUser lastUser = new LastUser();
 
     private ServerConnection(PoolContext pool, Listener listener, ClientRole role, @Nullable PooledSession owner) {
         this.role = role;
@@ -143,7 +129,7 @@ final class ServerConnection implements BackendConnection.Listener {
         this.listener = listener;
         this.owner = owner;
         loginEnd =
-                new LoginEnd(owner == null ? Optional.empty() : owner.status().connection().temporary);
+                new LoginEnd(owner == null ? Optional.empty() : owner.status().temporaryLogin());
     }
 
     /**
@@ -258,7 +244,7 @@ final class ServerConnection implements BackendConnection.Listener {
         return bytes;
     }
 
-    /** For the admin console. */
+    /** Describes the connection for the admin console. */
     PoolLook.Server look() {
         PooledSession user = session == null ? owner : session;
         PoolLook.State state = !connected
@@ -278,43 +264,24 @@ final class ServerConnection implements BackendConnection.Listener {
     // ---- which client the backend stands for
 
     boolean isReserved() {
-        return reservedFor != null;
+        return reservation.isHeld();
     }
 
-    private void reserveFor(SessionState user) {
-        reservedFor = user;
-        user.setReserved(this);
+    Reservation reservation() {
+        return reservation;
     }
 
-    void endReservation() {
-        if (reservedFor != null) {
-            reservedFor.setReserved(null);
-            reservedFor = null;
-        }
+    LastUser lastUser() {
+        return lastUser;
     }
 
-    /** @return whether the backend now shows the application_name of a session that has left */
-    boolean sessionLeft(long sessionNumber) {
-        staleName |= lastUser == sessionNumber
-                && state.settings().get(Settings.APPLICATION_NAME).isPresent();
-        return staleName;
-    }
-
-    boolean hasStaleName() {
-        return staleName;
-    }
-
-    boolean isClearingName() {
-        return clearingName;
-    }
-
-    void clearName(Consumer<InternalQuery.Result> whenDone) {
-        staleName = false;
-        clearingName = true;
-        run("SELECT " + Settings.NONE.restored(Settings.APPLICATION_NAME).call(), result -> {
-            clearingName = false;
-            whenDone.accept(result);
-        });
+    /**
+     * Records which session uses this connection from now on.
+     *
+     * @return whether a different session used it last
+     */
+    boolean beginUse(long sessionNumber) {
+        return lastUser.become(sessionNumber);
     }
 
     // ---- age
@@ -371,65 +338,34 @@ final class ServerConnection implements BackendConnection.Listener {
         return reported;
     }
 
-    /**
-     * Records which session uses this connection from now on.
-     *
-     * @return whether a different session used it last
-     */
-    boolean beginUse(long sessionNumber) {
-        boolean afterAnother = lastUser != 0 && lastUser != sessionNumber;
-        lastUser = sessionNumber;
-        staleName = false;
-        return afterAnother;
-    }
-
-    // ---- prepared statements
-
-    boolean hasUnnamed(ClientStatement statement) {
-        return unnamed == statement;
-    }
-
-    void rememberUnnamed(ClientStatement statement) {
-        unnamed = statement;
-    }
-
-    void forgetUnnamed() {
-        unnamed = null;
-    }
-
-    /** An uncarried statement pins its session to the connection that has it. */
-    boolean has(ServerStatement statement) {
-        return !statement.carried() || prepared.get(statement) != null;
-    }
-
-    /** Null if the statement is missing here, and for an unnamed or uncarried statement. */
-    @Nullable
-    StatementCopy copyOf(ServerStatement statement) {
-        return prepared.get(statement);
-    }
-
-    /** An uncarried statement is not listed, because it must never be closed to make room. */
-    void remember(StatementCopy copy) {
-        if (copy.statement.carried()) {
-            prepared.put(copy.statement, copy);
-        }
-    }
-
-    void forget(ServerStatement statement) {
-        prepared.remove(statement);
+    StatementCopies statements() {
+        return statements;
     }
 
     /** @param but statements prepared later in the pipeline than the command that dropped all others */
     void forgetStatements(Set<ServerStatement> but) {
-        prepared.keySet().retainAll(but);
+        statements.forgetNamedExcept(but);
         state.forgetPrepared();
     }
 
-    /** The least recently used statement, if more than the limit are prepared. */
-    Optional<ServerStatement> eldestBeyond(int limit) {
-        return prepared.size() > limit
-                ? Optional.of(prepared.keySet().iterator().next())
-                : Optional.empty();
+    // ---- the traffic of a session
+
+    /** Takes over the buffer. */
+    void write(ByteBuf bytes) {
+        backend().write(bytes);
+    }
+
+    void flush() {
+        backend().flush();
+    }
+
+    /** Returns false while the backend takes less than is written. */
+    boolean isWritable() {
+        return backend().isWritable();
+    }
+
+    void setReading(boolean reading) {
+        backend().setReading(reading);
     }
 
     // ---- the Gateway's own requests
@@ -445,9 +381,8 @@ final class ServerConnection implements BackendConnection.Listener {
             throw new IllegalStateException("cannot run a query on a server connection: another one is in flight");
         }
         // A simple query drops the unnamed statement.
-        unnamed = null;
-        query = new InternalQuery();
-        done = whenDone;
+        statements.forgetUnnamed();
+        query = new OwnQuery(new InternalQuery(), whenDone);
         ByteBuf out = PooledByteBufAllocator.DEFAULT.buffer(sql.length() + 16);
         ClientMessages.query(out, sql);
         backend().write(out);
@@ -506,11 +441,9 @@ final class ServerConnection implements BackendConnection.Listener {
     }
 
     private void onReport(String text) {
-        long reads = BackendReport.processIdReads(text);
-        if (reads != processIdReads && session != null && owner == null) {
-            reserveFor(session.status().state());
-        }
-        processIdReads = reads;
+        reservation.reported(
+                BackendReport.processIdReads(text),
+                session != null && owner == null ? session.status().reservation() : null);
         BackendReport before = state.report();
         BackendReport.parse(text).ifPresent(next -> {
             state.reported(next, pool.shared().values().only(next.settings()));
@@ -543,7 +476,7 @@ final class ServerConnection implements BackendConnection.Listener {
             parameters.replace(STANDBY, "off");
         }
         reported = pool.shared().values().only(parameters);
-        processIdReads = BackendReport.processIdReads(backend().firstReport());
+        reservation.reported(BackendReport.processIdReads(backend().firstReport()), null);
         first.ifPresent(report -> state.reported(report, pool.shared().values().only(report.settings())));
         loginReport.flatMap(LoginReport::parse).ifPresent(report -> login.reported(report, state.settings()));
         if (owner == null) {
@@ -578,18 +511,18 @@ final class ServerConnection implements BackendConnection.Listener {
 
     @Override
     public void received(ByteBuf bytes) {
-        InternalQuery current = query;
+        OwnQuery current = query;
         Receiver user = receiver;
         if (current != null) {
-            current.feed(bytes, this::parameter);
-            current.takeNotifications().ifPresent(notifications -> {
+            current.answer().feed(bytes, this::parameter);
+            current.answer().takeNotifications().ifPresent(notifications -> {
                 if (user != null) {
                     user.notified(notifications);
                 } else {
                     notifications.release();
                 }
             });
-            current.result().ifPresent(result -> finished(current, result));
+            current.answer().result().ifPresent(result -> finished(current, result));
         } else if (user != null) {
             user.received(bytes);
         } else {
@@ -598,14 +531,14 @@ final class ServerConnection implements BackendConnection.Listener {
         }
     }
 
-    private void finished(InternalQuery answered, InternalQuery.Result result) {
-        Consumer<InternalQuery.Result> whenDone = done;
-        Optional<ByteBuf> rest = answered.takeRest();
-        answered.release();
+    private void finished(OwnQuery answered, InternalQuery.Result result) {
+        Optional<ByteBuf> rest = answered.answer().takeRest();
+        answered.answer().release();
+        // The connection may have been released while the answer was passed on. Nobody waits for the result then.
+        boolean awaited = query != null;
         query = null;
-        done = null;
-        if (whenDone != null) {
-            whenDone.accept(result);
+        if (awaited) {
+            answered.whenDone().accept(result);
         }
         rest.ifPresent(this::received);
     }
@@ -632,11 +565,10 @@ final class ServerConnection implements BackendConnection.Listener {
     /** Releases the buffers. The caller closes the backend. */
     void release() {
         takeLoginResponse().ifPresent(ByteBuf::release);
-        InternalQuery current = query;
+        OwnQuery current = query;
         query = null;
-        done = null;
         if (current != null) {
-            current.release();
+            current.answer().release();
         }
     }
 }

@@ -56,7 +56,7 @@ final class ServerPool implements LeaseHolder {
         this.database = database;
         Set<PooledSession> view = Collections.unmodifiableSet(sessions);
         otherPools = new OtherPools(database, this);
-        traffic = new PoolTraffic(context.databaseId(), context.gateway().pools());
+        traffic = new PoolTraffic(context.databaseId(), context.pools());
         activity = new PoolActivity(context, this, view);
         lease = new PoolLease(context, this, activity);
         connections = new PoolConnections(database, () -> freeze().reportDraining());
@@ -67,6 +67,10 @@ final class ServerPool implements LeaseHolder {
 
     EventLoop loop() {
         return context.loop();
+    }
+
+    String databaseId() {
+        return context.databaseId();
     }
 
     boolean readOnly() {
@@ -97,8 +101,9 @@ final class ServerPool implements LeaseHolder {
         return traffic;
     }
 
-    PoolActivity activity() {
-        return activity;
+    /** Notes that this session's client has sent something. */
+    void markActive(SessionView session) {
+        activity.markActive(session);
     }
 
     PoolFreeze freeze() {
@@ -141,7 +146,7 @@ final class ServerPool implements LeaseHolder {
     void join(PooledSession session) {
         if (lease.isClosed()) {
             lease.reopen();
-            context.gateway().pools().restore(context.server(), database, this);
+            context.pools().restore(context.server(), database, this);
         }
         if (linger != null) {
             linger.cancel(false);
@@ -165,7 +170,7 @@ final class ServerPool implements LeaseHolder {
     /** A connection that clears its name is about to be free, and can then check the login. */
     private boolean mayTrustCache(ClientRole role) {
         Collection<ServerConnection> own = connections.of(role);
-        return own.stream().noneMatch(ServerConnection::isClearingName)
+        return own.stream().noneMatch(server -> server.lastUser().isClearingName())
                 && (role.isOwner() || own.stream().anyMatch(server -> !server.isReserved()));
     }
 
@@ -204,7 +209,7 @@ final class ServerPool implements LeaseHolder {
 
     private void close() {
         traffic.publish();
-        context.gateway().pools().remove(context.server(), database, this);
+        context.pools().remove(context.server(), database, this);
         if (tick != null) {
             tick.cancel(false);
             tick = null;

@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.spg99.gateway.session.SessionMemory;
 import java.util.Collection;
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
 /** The pools of one Gateway, by database. */
 final class ServerPools {
 
+    private final BackendContext gateway;
     private final Supplier<EventLoop> loops;
     private final int threads;
     private final SessionMemory.Budgets budgets =
@@ -35,25 +37,46 @@ final class ServerPools {
      * @param loops   the loop of the next pool
      * @param threads how many loops there are
      */
-    ServerPools(Supplier<EventLoop> loops, int threads) {
+    ServerPools(BackendContext gateway, Supplier<EventLoop> loops, int threads) {
+        this.gateway = gateway;
         this.loops = loops;
         this.threads = threads;
     }
 
+    BackendContext gateway() {
+        return gateway;
+    }
+
+    /** Shows the free server connections and the memory of the sessions as metrics. */
+    void registerGauges(MeterRegistry registry) {
+        registry.gauge("spg99.pool.idle.conns", this, ServerPools::idle);
+        registry.gauge("spg99.session.memory.bytes", this, ServerPools::sessionBytes);
+    }
+
+    /** The Gateway has joined a cluster, so each pool repeats what it has told the one before. */
+    void clusterJoined() {
+        all().forEach(ServerPool::clusterJoined);
+    }
+
+    /** Makes each pool add its latest counts to those that {@link #takeTraffic} returns. */
+    void publishTraffic() {
+        all().forEach(pool -> pool.loop().execute(pool.traffic()::publish));
+    }
+
     /** For a client that comes now; it counts until {@link ServerPool#clientGone}. From any thread. */
-    ServerPool of(GatewayContext gateway, String databaseId, Map<String, String> login) {
-        return ofWriter(gateway, databaseId, all -> all.choose(gateway, databaseId, login));
+    ServerPool of( String databaseId, Map<String, String> login) {
+        return ofWriter( databaseId, all -> all.choose(this, databaseId, login));
     }
 
     /** Adds a pool for read sessions that use the writer. It shares the limit of the writer's other pools. */
     ServerPool addReadOnly(PoolContext context) {
-        return ofWriter(context.gateway(), context.databaseId(), all -> all.add(new ServerPool(context, all)));
+        return ofWriter( context.databaseId(), all -> all.add(new ServerPool(context, all)));
     }
 
-    private ServerPool ofWriter(GatewayContext gateway, String databaseId, Function<DatabasePools, ServerPool> choice) {
+    private ServerPool ofWriter( String databaseId, Function<DatabasePools, ServerPool> choice) {
         AtomicReference<ServerPool> chosen = new AtomicReference<>();
         pools.compute(databaseId, (id, known) -> {
-            DatabasePools all = known == null ? newGroup(gateway) : known;
+            DatabasePools all = known == null ? newGroup() : known;
             chosen.set(choice.apply(all));
             return all;
         });
@@ -61,21 +84,21 @@ final class ServerPools {
     }
 
     /** Returns an empty group for the pools of one server. */
-    DatabasePools newGroup(GatewayContext gateway) {
-        return new DatabasePools(loops, threads, gateway.settings().pool().size(), newBudgets(gateway));
+    DatabasePools newGroup() {
+        return new DatabasePools(loops, threads, gateway.settings().pool().size(), newBudgets());
     }
 
-    private SessionMemory.Budgets newBudgets(GatewayContext gateway) {
+    private SessionMemory.Budgets newBudgets() {
         return budgets.share(gateway.settings().pool().statementBytes());
     }
 
     /** Returns the router for a new read session, which counts until {@link ReadRouter#clientGone}. From any thread. */
-    ReadRouter routerOf(GatewayContext gateway, String databaseId, Map<String, String> login) {
+    ReadRouter routerOf( String databaseId, Map<String, String> login) {
         return routers.compute(databaseId, (id, known) -> {
             ReadRouter router = known;
             if (router == null || !router.waitingPool().hasNameOf(login)) {
-                SharedSessionData shared = new SharedSessionData(newBudgets(gateway));
-                router = ReadRouter.start(new PoolContext(gateway, loops.get(), id, login, shared, Optional.empty()));
+                SharedSessionData shared = new SharedSessionData(newBudgets());
+                router = ReadRouter.start(new PoolContext(this, loops.get(), id, login, shared, Optional.empty()));
             }
             router.clientComes();
             return router;
@@ -92,7 +115,7 @@ final class ServerPools {
     }
 
     /** The bytes that count against the budgets for sessions. */
-    long sessionBytes() {
+    private long sessionBytes() {
         return budgets.optional().used() + budgets.essential().used();
     }
 

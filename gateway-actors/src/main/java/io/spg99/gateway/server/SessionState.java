@@ -70,7 +70,7 @@ final class SessionState {
     private boolean dedicated;
 
     /** The connection whose process ID the client has asked for. No other session gets it, but the pool may close it. */
-    private @Nullable ServerConnection reserved;
+    private final Reservation.Holder reservation = new Reservation.Holder();
 
     /** The process ID that the client has got at its login. */
     private int processId;
@@ -135,12 +135,11 @@ final class SessionState {
 
     @Nullable
     ServerConnection reserved() {
-        return reserved;
+        return reservation.server();
     }
 
-    /** Only {@link ServerConnection} calls this, so that both sides agree. */
-    void setReserved(@Nullable ServerConnection connection) {
-        reserved = connection;
+    Reservation.Holder reservation() {
+        return reservation;
     }
 
     void setProcessId(int ofLogin) {
@@ -152,7 +151,7 @@ final class SessionState {
      * its login, unless it has asked for that of its backend.
      */
     int shownSender(int backend) {
-        return server != null && server != reserved && server.key().processId() == backend ? processId : backend;
+        return server != null && server != reserved() && server.key().processId() == backend ? processId : backend;
     }
 
     void attach(ServerConnection assigned) {

@@ -4,17 +4,21 @@ import io.netty.handler.ssl.SslHandler;
 import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.client.PlatformSessions;
 import io.spg99.gateway.console.PoolLook;
+import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.PinReason;
 import io.spg99.gateway.session.Settings;
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only view of a client session, from which the pool, the admin console and the session itself decide.
+ * Answers questions about a client session from the state of its parts. The pool, the admin console and the session
+ * itself decide by these answers.
  *
  * @param parameters the startup packet, as a dedicated backend gets it
  */
@@ -27,29 +31,30 @@ record SessionStatus(
         ClientInput input,
         ClientOutput output,
         SessionProtocol protocol,
-        ListenState listen) {
+        ListenState listen) implements SessionView {
 
     /** Connections of these applications are no sign that the database is in use. */
     private static final Set<String> UNCOUNTED = Set.of("postgres_exporter", "pgbouncer_exporter", "spg99_health");
 
     // ---- fixed at the login
 
-    String id() {
+    @Override
+    public String id() {
         return connection.id;
     }
 
-    /** Whether this is a replication connection. Such a session is always dedicated. */
-    boolean replicates() {
+    @Override
+    public boolean replicates() {
         return parameters.containsKey(LoginRequest.REPLICATION);
     }
 
-    /** Whether the session counts as activity of the database. */
-    boolean counted() {
+    @Override
+    public boolean counted() {
         return replicates() || !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
     }
 
-    /** The name is the one that the session has now, which a SET may have changed. */
-    ClientOrigin origin() {
+    @Override
+    public ClientOrigin origin() {
         ServerConnection server = state.server();
         Optional<String> name = dedicated() && server != null
                 ? Optional.ofNullable(server.reported().get(Settings.APPLICATION_NAME))
@@ -61,31 +66,30 @@ record SessionStatus(
                 role.name(), address, ofPlatform ? atLogin : PlatformSessions.ofClient(name.orElse("")));
     }
 
+    @Override
+    public Optional<TemporaryLogin> temporaryLogin() {
+        return connection.temporary;
+    }
+
     // ---- server connections
 
-    boolean dedicated() {
+    @Override
+    public boolean dedicated() {
         return state.dedicated();
     }
 
-    /** How well a free server connection suits a session, from worst to best. */
-    enum Fit {
-        /**
-         * It belongs to another role, a reservation excludes it, or the session would notice what other sessions have left
-         * there.
-         */
-        UNUSABLE,
-        /** Settings, statements or the temporary login must be restored, which takes round trips. */
-        NEEDS_RESTORE,
-        NEEDS_SEQUENCE_VALUES,
-        EXACT
+    @Override
+    public Reservation.Holder reservation() {
+        return state.reservation();
     }
 
-    /** Whether the session uses only the connection whose process ID it has asked for. */
-    boolean hasReservation() {
+    @Override
+    public boolean hasReservation() {
         return state.reserved() != null;
     }
 
-    Fit fit(ServerConnection server) {
+    @Override
+    public Fit fit(ServerConnection server) {
         if (hasReservation() || server.isReserved()) {
             return state.reserved() == server ? Fit.EXACT : Fit.UNUSABLE;
         }
@@ -98,23 +102,25 @@ record SessionStatus(
         return carried.sequencesMissingOn(server.state()) ? Fit.NEEDS_SEQUENCE_VALUES : Fit.EXACT;
     }
 
-    /** Whether the session keeps its server connection between transactions. */
-    boolean pinned() {
+    @Override
+    public boolean pinned() {
         return dedicated() || !carried.held().isEmpty();
     }
 
-    long waitingSinceNanos() {
+    @Override
+    public long waitingSinceNanos() {
         return state.waitingSinceNanos();
     }
 
-    long waitedNanos() {
+    @Override
+    public long waitedNanos() {
         return state.waitedNanos();
     }
 
     // ---- what it is doing
 
-    /** Whether a transaction, or a request of the Gateway, is in progress on the session's server connection. */
-    boolean running() {
+    @Override
+    public boolean running() {
         return switch (state.phase()) {
             case RESTORING, INSPECTING, ABANDONED -> true;
             case ACTIVE -> listen.flushing() || !protocol.transactionOver();
@@ -122,11 +128,8 @@ record SessionStatus(
         };
     }
 
-    /**
-     * Whether this replication connection loses nothing if it ends now, because its consumer can continue from the slot.
-     * A consumer that copies its tables cannot get the snapshot of its slot again.
-     */
-    boolean isResumableConsumer() {
+    @Override
+    public boolean isResumableConsumer() {
         return replicates()
                 && switch (protocol.requests().activity()) {
                     case STREAMS -> true;
@@ -135,32 +138,33 @@ record SessionStatus(
                 };
     }
 
-    boolean hasExportedSnapshot() {
+    @Override
+    public boolean hasExportedSnapshot() {
         return protocol.requests().hasExportedSnapshot();
     }
 
-    /** Whether both clients have the same role and connect from the same host. */
-    boolean hasSameOrigin(SessionStatus other) {
-        return role.name().equals(other.role.name())
-                && connection.remote instanceof InetSocketAddress own
-                && other.connection.remote instanceof InetSocketAddress theirs
-                && own.getHostString().equals(theirs.getHostString());
+    @Override
+    public @Nullable String host() {
+        return connection.remote instanceof InetSocketAddress from ? from.getHostString() : null;
     }
 
-    boolean waits() {
+    @Override
+    public boolean waits() {
         return state.is(Phase.WAITING);
     }
 
-    /** Whether the session's next request would begin a transaction on the server connection that it is pinned to. */
-    boolean pinnedBetweenTransactions() {
+    @Override
+    public boolean pinnedBetweenTransactions() {
         return state.is(Phase.ACTIVE) && pinned() && protocol.requests().beginsTransaction();
     }
 
-    boolean hasUnforwardedInput() {
+    @Override
+    public boolean hasUnforwardedInput() {
         return input.isReadable();
     }
 
-    boolean idleInTransaction() {
+    @Override
+    public boolean idleInTransaction() {
         return state.is(Phase.ACTIVE) && input.isEmpty() && protocol.idleInTransaction();
     }
 
@@ -178,15 +182,26 @@ record SessionStatus(
         return unseen && !input.skipping() && input.isReadable();
     }
 
-    /** Whether the session cannot move to another writer now. */
-    boolean blocksSwitchover() {
+    @Override
+    public boolean blocksSwitchover() {
         return !protocol.isIdleAndMovable();
     }
 
     // ---- sleep of the database
 
-    /** Whether the session asks for nothing, and would lose nothing if the database went to sleep. */
-    boolean allowsSleep() {
+    @Override
+    public boolean noteRequest(long nowMillis) {
+        // The clock may have been set back.
+        if (Math.abs(nowMillis - connection.lastRequestMillis) < RecentRequests.RESOLUTION_MILLIS) {
+            return false;
+        }
+        connection.lastRequestMillis = nowMillis;
+        return true;
+    }
+
+
+    @Override
+    public boolean allowsSleep() {
         boolean listensAgain = (state.is(Phase.WAITING) || state.is(Phase.RESTORING)) && onlyWantsToListen();
         return !dedicated()
                 && (listensAgain || !(running() || state.is(Phase.WAITING)))
@@ -194,8 +209,8 @@ record SessionStatus(
                 && (carried.held().isEmpty() || carried.pinnedButMovable());
     }
 
-    /** Whether a sleeping database must wake for this session. It need not for a listener, as nothing notifies. */
-    boolean wakesDatabase() {
+    @Override
+    public boolean wakesDatabase() {
         return counted() && !onlyWantsToListen();
     }
 
@@ -205,12 +220,13 @@ record SessionStatus(
 
     // ---- LISTEN
 
-    boolean listens() {
+    @Override
+    public boolean listens() {
         return carried.listens();
     }
 
-    /** Whether the session has LISTEN channels but no server connection, and so would miss a notification. */
-    boolean listenPending() {
+    @Override
+    public boolean listenPending() {
         return state.server() == null && carried.listens();
     }
 
@@ -218,14 +234,42 @@ record SessionStatus(
         return listen.flushing();
     }
 
-    /** Whether notifications that were committed before this freeze may still be undelivered. */
-    boolean needsNotificationFlush(int freeze) {
+    @Override
+    public boolean needsNotificationFlush(int freeze) {
         return carried.listens() && !listen.hasFlushed(freeze);
     }
 
-    // ---- the admin console
+    // ---- lists of clients
 
-    PoolLook.Client look() {
+    @Override
+    public boolean isAbandoned() {
+        return state.is(Phase.ABANDONED);
+    }
+
+    @Override
+    public String clientId() {
+        // The time has eleven digits until the year 2527. The last part is the session's ID in the log.
+        return Long.toHexString(connection.began.toEpochMilli()) + "-"
+                + Integer.toHexString(connection.gateway.cancelKeys().tag()) + "-" + id();
+    }
+
+    @Override
+    public Instant lastRequest() {
+        return Instant.ofEpochMilli(connection.lastRequestMillis);
+    }
+
+    @Override
+    public Optional<ServerConnection> server() {
+        return Optional.ofNullable(state.server()).or(() -> Optional.ofNullable(state.reserved()));
+    }
+
+    @Override
+    public Set<PinReason> pins() {
+        return carried.held();
+    }
+
+    @Override
+    public PoolLook.Client look() {
         ServerConnection server = state.server();
         PoolLook.State shown = switch (state.phase()) {
             case JOINING -> PoolLook.State.LOGIN;

@@ -4,22 +4,26 @@ import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.client.RecentLogin;
 import java.time.Instant;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Tells its database's {@link RecentLogins} what happens to one session. It runs on the session's event loop. */
+/** Tells its database's {@link RecentRequests} what happens to one session. It runs on the session's event loop. */
 final class SessionTrace {
 
+    private record Login(String databaseId, ClientOrigin origin, Instant at) {}
+
     private final RecentRequests recent;
-    private final String databaseId;
-    private final ClientOrigin origin;
-    private final Instant loginAt = Instant.now();
+
+    /** It is null until the session has joined its pool, and nothing is recorded until then. */
+    private @Nullable Login login;
 
     private boolean used;
 
-    /** Records the login. */
-    SessionTrace(RecentRequests recent, String databaseId, ClientOrigin origin) {
+    SessionTrace(RecentRequests recent) {
         this.recent = recent;
-        this.databaseId = databaseId;
-        this.origin = origin;
+    }
+
+    void loggedIn(String databaseId, ClientOrigin origin) {
+        login = new Login(databaseId, origin, Instant.now());
         record(Optional.empty(), Optional.empty());
     }
 
@@ -36,6 +40,9 @@ final class SessionTrace {
     }
 
     private void record(Optional<Instant> usedAt, Optional<Instant> lostAt) {
-        recent.add(databaseId, new RecentLogin(origin, loginAt, usedAt, lostAt), System.currentTimeMillis());
+        if (login != null) {
+            RecentLogin event = new RecentLogin(login.origin(), login.at(), usedAt, lostAt);
+            recent.add(login.databaseId(), event, System.currentTimeMillis());
+        }
     }
 }

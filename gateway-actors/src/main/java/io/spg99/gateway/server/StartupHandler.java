@@ -120,7 +120,7 @@ final class StartupHandler extends ByteToMessageDecoder {
     /** The client is told nothing but the end of the connection, which comes when the request has been delivered. */
     private void onCancel(ChannelHandlerContext ctx, StartupPacket.CancelRequest cancel) {
         finished = true;
-        connection.gateway.cancel(cancel.processId(), cancel.secretKey()).whenComplete((found, failure) -> {
+        connection.gateway.cancels().cancel(cancel.processId(), cancel.secretKey()).whenComplete((found, failure) -> {
             if (failure != null || !found) {
                 LOG.info(
                         "session {}: cancel request matches no session, remote={}{}",
@@ -151,7 +151,7 @@ final class StartupHandler extends ByteToMessageDecoder {
             connection.send(out -> ServerMessages.negotiateProtocolVersion(out, startup.minor(), options));
         }
         LoginHandler login = new LoginHandler(connection, startup.parameters());
-        ctx.pipeline().replace(this, "login", login);
+        ctx.pipeline().replace(this, ClientConnection.LOGIN_HANDLER, login);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
 import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.StatementCache;
+import io.spg99.gateway.session.StatementCopies;
 import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ResponseQueue;
 import java.util.HashMap;
@@ -147,13 +148,13 @@ final class StatementNames {
     }
 
     /** The client prepares a statement. */
-    ResponseQueue.Expected give(String name, ClientStatement statement, ServerConnection server) {
+    ResponseQueue.Expected give(String name, ClientStatement statement, StatementCopies copies) {
         Change change = new Change(name, statement);
         change.give();
         count++;
         textBytes += statement.server.body().length;
-        server.remember(new StatementCopy(statement));
-        return new Given(change, server);
+        copies.remember(new StatementCopy(statement));
+        return new Given(change, copies);
     }
 
     /** The client closes a statement, or ends it by SQL. */
@@ -201,12 +202,12 @@ final class StatementNames {
 
     private final class Given extends ResponseQueue.Expected {
         private final Change change;
-        private final ServerConnection server;
+        private final StatementCopies copies;
 
-        Given(Change change, ServerConnection server) {
+        Given(Change change, StatementCopies copies) {
             super(ResponseQueue.Kind.PARSE, false);
             this.change = change;
-            this.server = server;
+            this.copies = copies;
         }
 
         @Override
@@ -216,7 +217,7 @@ final class StatementNames {
 
         @Override
         protected void undone() {
-            server.forget(change.statement.server);
+            copies.forget(change.statement.server);
             if (names.get(change.name) == change.statement) {
                 change.take();
                 release(change.statement);

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.session.ClientStatement;
+import io.spg99.gateway.session.StatementCopies;
 import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ResponseQueue;
 import io.spg99.gateway.wire.SqlError;
@@ -74,18 +75,18 @@ final class StatementReplies {
     /** The answer to a Close of the Gateway. If the backend skips it, the statement is still prepared. */
     static final class OwnClose extends ResponseQueue.Expected {
         private final @Nullable StatementCopy closed;
-        private final ServerConnection server;
+        private final StatementCopies copies;
 
-        OwnClose(@Nullable StatementCopy closed, ServerConnection server) {
+        OwnClose(@Nullable StatementCopy closed, StatementCopies copies) {
             super(ResponseQueue.Kind.CLOSE, true);
             this.closed = closed;
-            this.server = server;
+            this.copies = copies;
         }
 
         @Override
         protected void undone() {
             if (closed != null) {
-                server.remember(closed);
+                copies.remember(closed);
             }
         }
     }
@@ -93,20 +94,20 @@ final class StatementReplies {
     /** The answer to a Parse of the Gateway. If it fails or is skipped, the statement is not prepared. */
     static final class OwnParse extends ResponseQueue.Expected {
         private final ClientStatement statement;
-        private final ServerConnection server;
+        private final StatementCopies copies;
 
-        OwnParse(ClientStatement statement, ServerConnection server) {
+        OwnParse(ClientStatement statement, StatementCopies copies) {
             super(ResponseQueue.Kind.PARSE, true);
             this.statement = statement;
-            this.server = server;
+            this.copies = copies;
         }
 
         @Override
         protected void undone() {
             if (statement.unnamed) {
-                server.forgetUnnamed();
+                copies.forgetUnnamed();
             } else {
-                server.forget(statement.server);
+                copies.forget(statement.server);
             }
         }
     }

@@ -4,6 +4,7 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
@@ -29,7 +30,7 @@ final class TrustedSocket {
     private TrustedSocket() {}
 
     /** Blocks. The permissions of the socket's directory decide who can connect. */
-    static Channel listen(GatewayContext gateway, EventLoopGroup loops, Path socket, String owner) throws IOException {
+    static Channel listen(ChannelHandler initializer, EventLoopGroup loops, Path socket, String owner) throws IOException {
         if (!Epoll.isAvailable()) {
             throw new IOException("a Unix socket needs Netty's native transport", Epoll.unavailabilityCause());
         }
@@ -38,8 +39,8 @@ final class TrustedSocket {
                 .channel(EpollServerDomainSocketChannel.class)
                 .childAttr(OWNER, owner)
                 .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
-                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, GatewayServer.WATER_MARK)
-                .childHandler(new ClientInitializer(gateway))
+                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, BackendContext.WATER_MARK)
+                .childHandler(initializer)
                 .bind(new DomainSocketAddress(socket.toString()))
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {

@@ -146,8 +146,8 @@ final class WaitQueue {
     Optional<ClientOrigin> firstWaker() {
         return waiting.stream()
                 .map(PooledSession::status)
-                .filter(SessionStatus::wakesDatabase)
-                .map(SessionStatus::origin)
+                .filter(SessionView::wakesDatabase)
+                .map(SessionView::origin)
                 .min(Comparator.comparing(ClientOrigin::wakesInBackground));
     }
 

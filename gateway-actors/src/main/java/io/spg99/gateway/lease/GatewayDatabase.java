@@ -2,13 +2,13 @@ package io.spg99.gateway.lease;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One database as one Gateway sees it: holds the lease for all of this Gateway's sessions, which share a pool. Child of
- * {@link GatewayRegistry}, stopped by it when the last session has gone. If it fails, every session is told that its
- * writer is lost: nobody would renew the lease.
+ * Holds one Gateway's lease on one database, for all the pools of that Gateway. It is a child of {@link GatewayRegistry},
+ * which stops it when the last pool has closed. If it fails, every pool is told that its writer is lost, because nobody
+ * would renew the lease.
  *
  * <pre>
  * no lease, nobody waits    -- Checkout --------------> acquiring (Acquire sent, and again every retry)
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * any                       -- Leave -----------------> stopped; nobody is told
  * </pre>
  *
- * A holder is a pool of server connections; whom it lends them to is no business of actors.
+ * A holder is a pool of server connections. No actor takes part when it lends them to sessions.
  */
 final class GatewayDatabase {
 
@@ -46,7 +46,7 @@ final class GatewayDatabase {
     /** @param connections client connections that count as activity of the database */
     record Checkout(LeaseHolder holder, int connections, boolean onlyIfAwake, Instant since) implements Command {}
 
-    /** The holder has so many of them now. */
+    /** The holder's counts of clients have changed. */
     record Count(LeaseHolder holder, int connections, int waiting, int idle) implements Command {}
 
     record Draining(LeaseHolder holder, int freeze, int running, int pinned, boolean listens) implements Command {}
@@ -56,14 +56,14 @@ final class GatewayDatabase {
     /** The writer of this generation could not be connected to; the holder waits again. */
     record ConnectFailed(LeaseHolder holder, int generation, boolean onlyIfAwake) implements Command {}
 
-    /** The holder has used this lease since before this actor was there. */
+    /** The holder has had this lease since before this actor started. */
     record Keep(LeaseHolder holder, int connections, Lease lease) implements Command {}
 
     enum Stop implements Command {
         INSTANCE
     }
 
-    /** Holders keep what they have: another actor will look after it. */
+    /** The holders keep their lease, because another actor will renew it. */
     enum Leave implements Command {
         INSTANCE
     }
@@ -80,21 +80,15 @@ final class GatewayDatabase {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatewayDatabase.class);
 
-    /** A third of the ttl: two renewals may be lost. */
+    /** With this many renewals in its time to live, a lease survives the loss of two. */
     private static final int RENEWALS_PER_TTL = 3;
-
-    /**
-     * Sessions that may connect ahead of the lease, per generation: a starting PostgreSQL is not to be kept busy with a
-     * herd, nor its connections taken up, before it is ready. The others connect when they are granted.
-     */
-    static final int MAX_AHEAD = 20;
 
     /**
      * @param queue       clients that have waited for long
      * @param idle        connections that do not keep the database awake
-     * @param onlyIfAwake not worth waking it
+     * @param onlyIfAwake whether its clients are no reason to wake the database
      * @param generation  the lease it was granted last, to whose writer it may have connections even while it waits; zero before the first
-     * @param waits       for a lease, or for word that the last one holds
+     * @param waits       whether it waits for a lease, or for a confirmation of the last one
      */
     private record Holder(int connections, int queue, int idle, boolean onlyIfAwake, int generation, boolean waits) {
         /** Clients that are no reason to wake the database are no reason to keep it awake either. */
@@ -111,6 +105,16 @@ final class GatewayDatabase {
         }
     }
 
+    /** The counts of all holders together. */
+    private record Usage(int connections, int queue, int idle) {
+        /** Whether both agree on whether the database has clients, active clients and a queue. */
+        boolean isLike(Usage other) {
+            return (connections == 0) == (other.connections == 0)
+                    && (connections == idle) == (other.connections == other.idle)
+                    && (queue == 0) == (other.queue == 0);
+        }
+    }
+
     private final String databaseId;
     private final LeaseSettings settings;
     private final DatabaseLeases leases;
@@ -118,40 +122,33 @@ final class GatewayDatabase {
     private final TimerScheduler<Command> timers;
     private final ActorRef<LeaseEvent> events;
 
-    /** Told the number of checkouts seen, whenever nobody is left: the registry stops us if it has sent no more. */
+    /** Gets the number of checkouts when no holder is left. The registry stops this actor unless it has sent more. */
     private final LongConsumer emptied;
 
-    /** In the order they came. */
+    /** The holders are in the order of their arrival. */
     private final Map<LeaseHolder, Holder> holders = new LinkedHashMap<>();
 
     private Optional<Lease> lease = Optional.empty();
-    /** Highest generation known to be gone; an older grant is a late message. Zero at first. */
-    private int revokedGeneration;
-    /** The newest writer said to be coming up, until there is an answer to the Acquire. */
-    private Optional<LeaseEvent.Coming> coming = Optional.empty();
-    /** How many holders were told of it. */
-    private int toldComing;
-    /** The freeze that holds; empty at first and without a lease. */
-    private Optional<LeaseEvent.Frozen> frozen = Optional.empty();
-    /** Number of the last freeze of this lease that was begun or ended; zero before the first. */
-    private int lastFreeze;
-    /** What each holder last said while frozen. */
-    private final Map<LeaseHolder, Draining> draining = new HashMap<>();
-    /** An Acquire is under way. */
-    private boolean acquiring;
-    /** Of the first client that waits for its answer. */
-    private Optional<Instant> wantedSince = Optional.empty();
 
-    /** It does not wake the database. */
+    /** The highest generation that is known to be gone, or zero. A grant for it is a late message. */
+    private int revokedGeneration;
+
+    /** The newest writer that is starting. It is forgotten when the Acquire has its answer. */
+    private Optional<ComingWriter> coming = Optional.empty();
+
+    private final LeaseFreeze freeze = new LeaseFreeze();
+
+    /** Whether an Acquire is under way. */
+    private boolean acquiring;
+    /** When the first client began to wait for its answer. */
+    private Optional<Instant> wantedSince = Optional.empty();
+    /** Whether the last Acquire leaves a sleeping database asleep. */
     private boolean acquiringIfAwake;
-    /** Before it one was sent that did not, whose refusal may be under way. */
+    /** Whether such an Acquire came before the last one, so that its refusal may still arrive. */
     private boolean refusalOfQuiet;
-    /** Counted connections at the last Renew. */
-    private int countTold;
-    /** Those of them that keep the database awake. */
-    private int activeTold;
-    /** Clients in the queue at the last Renew. */
-    private int queueTold;
+
+    /** What the last Renew has said. It is empty until a granted lease is renewed for the first time. */
+    private Optional<Usage> told = Optional.empty();
 
     private long checkouts;
 
@@ -240,7 +237,7 @@ final class GatewayDatabase {
                 refusalOfQuiet = true;
             }
             acquire(Duration.ZERO);
-            coming.ifPresent(next -> tellComing(next, checkout.holder()));
+            coming.ifPresent(next -> next.announceTo(checkout.holder()));
         }
     }
 
@@ -252,7 +249,7 @@ final class GatewayDatabase {
             lease = Optional.of(keep.lease());
             metrics.granted();
             renewEvery(keep.lease().ttl());
-            // The share may be another one. If the database sleeps, the Renew tells.
+            // The share may have changed. If the database sleeps, it answers the Renew with a revocation.
             acquire(Duration.ZERO);
             renew();
         } else if (lease.filter(current -> current.generation() == kept).isEmpty()) {
@@ -269,53 +266,37 @@ final class GatewayDatabase {
     }
 
     private void onFrozen(LeaseEvent.Frozen next) {
-        if (lease.isEmpty() || lease.get().generation() != next.generation() || next.freeze() <= lastFreeze) {
-            return;
+        if (lease.isPresent() && lease.get().generation() == next.generation() && freeze.begin(next)) {
+            holders.keySet().forEach(holder -> holder.frozen(next));
         }
-        lastFreeze = next.freeze();
-        frozen = Optional.of(next);
-        draining.clear();
-        holders.keySet().forEach(holder -> holder.frozen(next));
     }
 
     private void onResumed(LeaseEvent.Resumed resumed) {
-        lastFreeze = Math.max(lastFreeze, resumed.freeze());
-        if (frozen.filter(current -> current.freeze() <= resumed.freeze()).isPresent()) {
-            frozen = Optional.empty();
+        if (freeze.resume(resumed.freeze())) {
             holders.keySet().forEach(holder -> holder.resumed(resumed));
         }
     }
 
-    /** Passed on when all have said how it is with them. */
     private void onDraining(Draining part) {
-        if (!holders.containsKey(part.holder())
-                || frozen.filter(current -> current.freeze() == part.freeze()).isEmpty()) {
-            return;
+        if (holders.containsKey(part.holder()) && freeze.isCurrent(part.freeze())) {
+            freeze.report(part.holder(), part.running(), part.pinned(), part.listens());
+            tellDraining();
         }
-        draining.put(part.holder(), part);
-        tellDraining();
     }
 
+    /** The database hears of the draining only when all holders have reported. */
     private void tellDraining() {
-        frozen.ifPresent(current -> {
-            if (draining.keySet().containsAll(holders.keySet())) {
-                LeaseCommand.Draining all = new LeaseCommand.Draining(
-                        settings.gateway(),
-                        current.generation(),
-                        current.freeze(),
-                        draining.values().stream().mapToInt(Draining::running).sum(),
-                        draining.values().stream().mapToInt(Draining::pinned).sum(),
-                        draining.values().stream().anyMatch(Draining::listens));
-                current.askedBy().ifPresentOrElse(asker -> asker.tell(all), () -> tell(all));
-            }
-        });
+        freeze.total(settings.gateway(), holders.keySet())
+                .ifPresent(all -> freeze.current()
+                        .flatMap(LeaseEvent.Frozen::askedBy)
+                        .ifPresentOrElse(asker -> asker.tell(all), () -> tell(all)));
     }
 
     private void onReturn(Return returned) {
         if (holders.remove(returned.holder()) == null) {
             return;
         }
-        if (draining.remove(returned.holder()) != null) {
+        if (freeze.forget(returned.holder())) {
             tellDraining();
         }
         if (holders.isEmpty()) {
@@ -343,7 +324,7 @@ final class GatewayDatabase {
         }
     }
 
-    /** Said again with every Acquire; only the first time counts. */
+    /** The database repeats this for every Acquire, and only the first time counts. */
     private void onComing(LeaseEvent.Coming next) {
         if (lease.filter(now -> now.generation() < next.generation()).isPresent()) {
             holders.keySet().forEach(holder -> holder.coming(next));
@@ -351,20 +332,13 @@ final class GatewayDatabase {
         }
         int known = Math.max(
                 Math.max(revokedGeneration, lease.map(Lease::generation).orElse(0)),
-                coming.map(LeaseEvent.Coming::generation).orElse(0));
+                coming.map(ComingWriter::generation).orElse(0));
         if (!acquiring || next.generation() <= known) {
             return;
         }
-        coming = Optional.of(next);
-        toldComing = 0;
-        waiting().forEach(holder -> tellComing(next, holder));
-    }
-
-    private void tellComing(LeaseEvent.Coming next, LeaseHolder holder) {
-        if (toldComing < MAX_AHEAD) {
-            toldComing++;
-            holder.coming(next);
-        }
+        ComingWriter writer = new ComingWriter(next);
+        coming = Optional.of(writer);
+        waiting().forEach(writer::announceTo);
     }
 
     private void onGranted(LeaseEvent.Granted granted) {
@@ -396,7 +370,7 @@ final class GatewayDatabase {
         boolean shareChanged = lease.filter(same -> same.serverConnections() != next.serverConnections())
                 .isPresent();
         lease = Optional.of(next);
-        countTold = -1;
+        told = Optional.empty();
         renewEvery(next.ttl());
         if (shareChanged) {
             holders.forEach((holder, state) -> {
@@ -417,7 +391,7 @@ final class GatewayDatabase {
             LOG.info("database {}: lease on generation {} revoked, {}", databaseId, generation, reason);
         }
         holders.forEach((holder, state) -> {
-            // One that could not connect has older connections still, and a machine that has vanished ends none.
+            // A holder that could not connect still has older connections, and a vanished machine closes none.
             if ((!state.waits() || state.generation() > known) && state.generation() <= generation) {
                 holder.revoked(state.generation(), reason);
             }
@@ -433,7 +407,7 @@ final class GatewayDatabase {
 
     private void onRefused(LeaseEvent.Refused refused) {
         if (refusalOfQuiet) {
-            // Was it not, the Acquire is said again in a moment.
+            // If the refusal answers the later Acquire instead, that one is repeated in a moment.
             refusalOfQuiet = false;
             waiting(Holder::onlyIfAwake).forEach(holder -> holder.refused(refused));
             return;
@@ -464,7 +438,7 @@ final class GatewayDatabase {
         }
     }
 
-    /** There is an answer, or nobody wants one any more. */
+    /** Ends the request, because it has its answer or nobody waits any more. */
     private void acquired() {
         acquiring = false;
         wantedSince = Optional.empty();
@@ -483,7 +457,7 @@ final class GatewayDatabase {
         for (LeaseHolder holder : waiting()) {
             holders.computeIfPresent(holder, (same, state) -> state.in(current.generation()));
             holder.granted(current);
-            frozen.ifPresent(holder::frozen);
+            freeze.current().ifPresent(holder::frozen);
         }
         renewIfChanged();
     }
@@ -499,12 +473,9 @@ final class GatewayDatabase {
                 .toList();
     }
 
-    /** At once when the database starts or ceases to be in use, or to have a queue; other changes wait for the next Renew. */
+    /** Renews at once if the database starts or ceases to be in use, or to have a queue. Other changes can wait. */
     private void renewIfChanged() {
-        if (countTold < 0
-                || (counted() == 0) != (countTold == 0)
-                || (active() == 0) != (activeTold == 0)
-                || (queue() == 0) != (queueTold == 0)) {
+        if (told.filter(usage()::isLike).isEmpty()) {
             renew();
         }
     }
@@ -515,24 +486,19 @@ final class GatewayDatabase {
 
     private void renew() {
         lease.ifPresent(current -> {
-            countTold = counted();
-            activeTold = active();
-            queueTold = queue();
+            Usage now = usage();
+            told = Optional.of(now);
             tell(new LeaseCommand.Renew(
-                    settings.gateway(), current.generation(), countTold, queueTold, countTold - activeTold, events));
+                    settings.gateway(), current.generation(), now.connections(), now.queue(), now.idle(), events));
         });
     }
 
-    private int queue() {
-        return holders.values().stream().mapToInt(Holder::queue).sum();
+    private Usage usage() {
+        return new Usage(sum(Holder::connections), sum(Holder::queue), sum(Holder::idle));
     }
 
-    private int active() {
-        return counted() - holders.values().stream().mapToInt(Holder::idle).sum();
-    }
-
-    private int counted() {
-        return holders.values().stream().mapToInt(Holder::connections).sum();
+    private int sum(ToIntFunction<Holder> count) {
+        return holders.values().stream().mapToInt(count).sum();
     }
 
     private void release() {
@@ -548,8 +514,7 @@ final class GatewayDatabase {
     }
 
     private void dropLease() {
-        frozen = Optional.empty();
-        lastFreeze = 0;
+        freeze.leaseEnded();
         lease = Optional.empty();
         timers.cancel(RenewDue.INSTANCE);
         metrics.given();

@@ -17,8 +17,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Which Gateways use a database. Child of the Database actor, which restarts it with itself: nothing here is persistent,
- * Gateways repeat what they want.
+ * Knows which Gateways use a database, and grants their leases. It is a child of the Database actor, and restarts with it.
+ * Nothing here is persistent, because the Gateways repeat their requests.
  *
  * <pre>
  * no writer  -- Acquire ------> waits; Demand to the database, once
@@ -79,19 +79,13 @@ public final class ConnectionPools {
     /** Expiries and the idle timeout are looked at this often at most. */
     private static final Duration SHORTEST_WAIT = Duration.ofMillis(20);
 
-    /** A writer counts as unused once its last client has been gone for this long. */
-    private static final Duration UNUSED_AFTER = Duration.ofSeconds(2);
-
-    /** It is longer, because a Gateway may report the end of the asker's own connection after the request. */
-    private static final Duration UNUSED_CHECK = UNUSED_AFTER.plusSeconds(1);
-
-    /** Timers do not take a year. */
+    /** Pekko's timers refuse very long delays. */
     private static final Duration LONGEST_WAIT = Duration.ofHours(1);
 
     private static final LeaseEvent.Refused TOO_MANY =
             new LeaseEvent.Refused("53300", "too many gateways use this database", "");
 
-    /** To health checks and exporters, which wake nothing. */
+    /** The answer to health checks and exporters, which wake no database. */
     private static final LeaseEvent.Refused ASLEEP = new LeaseEvent.Refused(
             "57P03", "the database is asleep", "Health checks and exporters do not wake it; any other client does.");
 
@@ -105,13 +99,13 @@ public final class ConnectionPools {
     private final Map<String, Held> leases = new HashMap<>();
     private final Map<String, Waiter> waiting = new HashMap<>();
     private Optional<PoolsCommand.WriterReady> writer = Optional.empty();
-    /** What is said to those who wait; empty when there is a writer, and when none is near. */
+    /** The writer that is starting, of which waiting Gateways are told. It is empty while none starts. */
     private Optional<LeaseEvent.Coming> coming = Optional.empty();
 
     private Optional<LeaseEvent.Refused> refusal = Optional.empty();
-    /** Highest generation known to be gone; zero at first. */
+    /** The highest generation that is known to be gone, or zero. */
     private int goneGeneration;
-    /** Empty unless frozen. */
+    /** It is empty unless the database is frozen. */
     private Optional<Freezing> freezing = Optional.empty();
 
     private int freezes;
@@ -120,21 +114,15 @@ public final class ConnectionPools {
     /** The database knows that somebody waits. */
     private boolean demanded;
 
-    private Duration idleTimeout;
-    /** Of all Gateways together. */
+    /** The limit for all Gateways together. */
     private int serverConnections;
-    /** Since when no connection is there that keeps the database awake. */
-    private Instant idleSince;
 
-    private Instant lastUsed;
-
-    /** When to check once whether the current writer is unused; empty unless that was asked for. */
-    private Optional<Instant> unusedCheck = Optional.empty();
+    private final IdleTimes idleTimes;
 
     /** When {@link #onDue} runs next. */
     private Instant watched = Instant.MAX;
 
-    /** As last told to the database. */
+    /** The number of waiting clients that the database was last told. */
     private int queueTold;
 
     private ConnectionPools(
@@ -148,10 +136,8 @@ public final class ConnectionPools {
         this.clock = clock;
         this.timers = timers;
         this.drainingHere = drainingHere;
-        idleTimeout = settings.idleTimeout();
+        idleTimes = new IdleTimes(settings.idleTimeout(), clock);
         serverConnections = settings.serverConnections();
-        idleSince = clock.instant();
-        lastUsed = clock.instant();
     }
 
     /** @param database is told of demand and idleness */
@@ -179,10 +165,9 @@ public final class ConnectionPools {
             case PoolsCommand.Ended ended -> goneGeneration = Math.max(goneGeneration, ended.generation());
             case PoolsCommand.Refuse refuse -> onRefuse(refuse.answer());
             case PoolsCommand.Admit admit -> refusal = Optional.empty();
-            case PoolsCommand.SetIdleTimeout set -> idleTimeout = set.idleTimeout();
+            case PoolsCommand.SetIdleTimeout set -> idleTimes.setTimeout(set.idleTimeout());
             case PoolsCommand.ReportIfIdle report -> reportIfIdle();
-            case PoolsCommand.ReportIfUnused report ->
-                unusedCheck = writer.map(any -> clock.instant().plus(UNUSED_CHECK));
+            case PoolsCommand.ReportIfUnused report -> writer.ifPresent(_ -> idleTimes.scheduleUnusedCheck());
             case PoolsCommand.SetServerConnections set -> onSetServerConnections(set.serverConnections());
             case PoolsCommand.GetActivity get -> get.replyTo().tell(activity());
             case PoolsCommand.Private due -> onDue();
@@ -196,7 +181,7 @@ public final class ConnectionPools {
             case LeaseCommand.Acquire acquire -> onAcquire(acquire);
             case LeaseCommand.Renew renew -> onRenew(renew);
             case LeaseCommand.Draining draining -> onDraining(draining);
-            case LeaseCommand.Unanswered unanswered -> {} // is the database's affair
+            case LeaseCommand.Unanswered unanswered -> {} // The Database actor handles it.
             case LeaseCommand.Release release -> onRelease(release);
         }
     }
@@ -206,7 +191,9 @@ public final class ConnectionPools {
             acquire.replyTo().tell(refusal.orElse(ASLEEP));
             return;
         }
-        lastUsed = acquire.onlyIfAwake() ? lastUsed : clock.instant();
+        if (!acquire.onlyIfAwake()) {
+            idleTimes.markUsed();
+        }
         String gateway = acquire.gateway();
         if (refusal.isPresent()) {
             acquire.replyTo().tell(refusal.get());
@@ -396,7 +383,7 @@ public final class ConnectionPools {
         coming = Optional.empty();
         refusal = Optional.empty();
         demanded = false;
-        idleSince = clock.instant();
+        idleTimes.restartTimeout(clock.instant());
         grantWaiting();
     }
 
@@ -420,7 +407,7 @@ public final class ConnectionPools {
             leases.values().forEach(held -> held.replyTo().tell(revoked));
         });
         changeLeases(leases::clear);
-        unusedCheck = Optional.empty();
+        idleTimes.cancelUnusedCheck();
         writer = Optional.empty();
         coming = Optional.empty();
     }
@@ -447,26 +434,23 @@ public final class ConnectionPools {
         }
         thawWhenDue(now);
         checkUnusedWhenDue(now);
-        if (writer.isPresent() && isIdle() && !idleSince.plus(idleTimeout).isAfter(now)) {
-            idleSince = now;
+        if (writer.isPresent() && isIdle() && !idleTimes.timeoutEnd().isAfter(now)) {
+            idleTimes.restartTimeout(now);
             reportIfIdle();
         }
     }
 
     /** Unlike for the idle timeout, an idle connection counts as a use. */
     private void checkUnusedWhenDue(Instant now) {
-        if (unusedCheck.filter(due -> !due.isAfter(now)).isPresent()) {
-            unusedCheck = Optional.empty();
-            if (connections() == 0 && !lastUsed.plus(UNUSED_AFTER).isAfter(now)) {
-                reportIfIdle();
-            }
+        if (idleTimes.checkUnused(now) && connections() == 0) {
+            reportIfIdle();
         }
     }
 
     /** After the clock was set back, these would keep the database awake until the wrong time has come. */
     private void restartFuturePeriods(Instant now) {
         Instant expiry = expiry();
-        idleSince = ClusterClock.isAhead(idleSince, now) ? now : idleSince;
+        idleTimes.restartTimeoutIfAhead(now);
         leases.replaceAll((holder, held) -> ClusterClock.isAhead(held.expires(), expiry)
                 ? new Held(held.replyTo(), held.connections(), held.queue(), held.idle(), expiry)
                 : held);
@@ -480,24 +464,18 @@ public final class ConnectionPools {
         }
     }
 
-    /** Nobody uses the writer, as far as all Gateways have said, and that would end it one day. */
+    /** Whether the idle timeout runs, because all Gateways have reported that nobody uses the writer. */
     private boolean isIdle() {
-        return !idleTimeout.isZero()
+        return idleTimes.hasTimeout()
                 && active() == 0
                 && leases.values().stream().allMatch(held -> held.connections().isPresent());
     }
 
-    /** Every change of leases goes through here: it may begin or end the time in which nobody asks for anything. */
+    /** Every change of the leases goes through this method, because it may begin or end an idle period. */
     private void changeLeases(Runnable change) {
         boolean usedBefore = active() > 0;
         change.run();
-        boolean used = active() > 0;
-        if (used || usedBefore) {
-            lastUsed = clock.instant();
-        }
-        if (usedBefore && !used) {
-            idleSince = lastUsed;
-        }
+        idleTimes.useChanged(usedBefore, active() > 0);
         int queue = leases.values().stream().mapToInt(Held::queue).sum();
         if (queue != queueTold) {
             queueTold = queue;
@@ -517,9 +495,9 @@ public final class ConnectionPools {
 
     private PoolsEvent.Activity activity() {
         if (active() > 0) {
-            lastUsed = clock.instant();
+            idleTimes.markUsed();
         }
-        return new PoolsEvent.Activity(connections(), leases.size(), waiting.size(), lastUsed);
+        return new PoolsEvent.Activity(connections(), leases.size(), waiting.size(), idleTimes.lastUsed());
     }
 
     private Instant expiry() {
@@ -527,16 +505,16 @@ public final class ConnectionPools {
     }
 
     /**
-     * Sees to it that {@link #onDue} runs at the first of all times that something ends. Most are put off again and again
-     * before they come: it runs in vain then, which costs less than to set the timer anew each time.
+     * Makes {@link #onDue} run at the earliest deadline. Most deadlines are postponed before they come. It then runs in
+     * vain, which costs less than setting the timer each time.
      */
     private void watch() {
         Stream<Instant> ends = Stream.of(
                         leases.values().stream().map(Held::expires),
                         waiting.values().stream().map(Waiter::expires),
                         freezing.stream().map(Freezing::until),
-                        unusedCheck.stream(),
-                        writer.stream().filter(any -> isIdle()).map(any -> idleSince.plus(idleTimeout)))
+                        idleTimes.unusedCheck().stream(),
+                        writer.stream().filter(any -> isIdle()).map(any -> idleTimes.timeoutEnd()))
                 .flatMap(any -> any);
         ends.min(Comparator.naturalOrder())
                 .filter(next -> next.isBefore(watched))

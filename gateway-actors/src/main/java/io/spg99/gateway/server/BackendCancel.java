@@ -24,7 +24,7 @@ final class BackendCancel extends ChannelInboundHandlerAdapter {
         this.key = key;
     }
 
-    /** Ends when the request was delivered, or could not be: nobody is told which, as with PostgreSQL. */
+    /** The result completes when the request was delivered or has failed. As in PostgreSQL, it does not say which. */
     static CompletionStage<Done> send(BackendContext gateway, Lease lease, BackendLogin.LoggedIn key, EventLoop loop) {
         CompletableFuture<Done> done = new CompletableFuture<>();
         long limitMillis =

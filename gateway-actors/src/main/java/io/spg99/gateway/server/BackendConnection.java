@@ -288,7 +288,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Takes leave as the protocol has it, then closes. Not to be called in the middle of a client's message. */
+    /** Sends Terminate and closes. The caller must not be in the middle of a client's message. */
     void terminate() {
         if (channel != null && (phase == Phase.OPEN || phase == Phase.HELD)) {
             ByteBuf out = channel.alloc().buffer(8);
@@ -298,7 +298,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         close();
     }
 
-    /** Closes without a further word to the listener. */
+    /** Closes the connection. The listener gets no further event. */
     void close() {
         boolean open = phase == Phase.OPEN || phase == Phase.HELD;
         if (phase == Phase.CLOSED) {

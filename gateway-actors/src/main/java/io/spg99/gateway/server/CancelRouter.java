@@ -21,8 +21,7 @@ record CancelRouter(CancelKeys keys, Peers cluster) {
 
     /** Cancels what a session of this Gateway does. Returns false if none has this key. */
     CompletionStage<Boolean> cancelHere(int processId, int secret) {
-        return keys
-                .find(processId, secret)
+        return keys.find(processId, secret)
                 .<CompletionStage<Boolean>>map(session -> session.cancel().thenApply(done -> true))
                 .orElseGet(() -> CompletableFuture.completedFuture(false));
     }
@@ -34,8 +33,7 @@ record CancelRouter(CancelKeys keys, Peers cluster) {
     }
 
     CompletionStage<SignalRelay.Outcome> signalHere(SignalRelay.Signal signal) {
-        return keys
-                .withId(signal.processId())
+        return keys.withId(signal.processId())
                 .map(session -> session.signal(signal))
                 .orElseGet(() -> CompletableFuture.completedFuture(SignalRelay.Outcome.NOT_FOUND));
     }

@@ -48,13 +48,12 @@ final class ClientConnection {
     /** The name of the admin console's handler there. */
     static final String CONSOLE_HANDLER = "console";
 
-
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
     /** A client that does not read its last error is closed without having read it. */
     private static final Duration LAST_WORDS = Duration.ofSeconds(3);
 
-    /** Bytes. A ClientHello with post-quantum key shares has about 2,000. */
+    /** A ClientHello with post-quantum key shares has about 2,000 bytes. */
     private static final int MAX_CLIENT_HELLO = 16 * 1024;
 
     private static final RefusalLog REFUSALS = new RefusalLog(System::nanoTime);
@@ -74,7 +73,7 @@ final class ClientConnection {
     final Channel channel;
     /** The certificate that this client has seen, because channel binding depends on it. */
     TlsContexts.Shown tls;
-    /** For the log. */
+    /** Identifies the session in the log. */
     final String id;
 
     final Instant began = Instant.now();
@@ -85,10 +84,10 @@ final class ClientConnection {
     /** The client's address: the peer's, unless a load balancer or the HTTP API has named another before the login. */
     SocketAddress remote;
 
-    /** For the end of log lines: it names the database, and a login that ends, once the client has logged in. */
+    /** The end of its log lines. It names the database and a temporary login, once the client has logged in. */
     String inDatabase = "";
 
-    /** Present once the client has proved the password of a login that ends. */
+    /** It is present once the client has proved the password of a temporary login. */
     Optional<TemporaryLogin> temporary = Optional.empty();
 
     /** When the client has logged in or last sent something, to within {@link RecentRequests#RESOLUTION_MILLIS}. */
@@ -136,7 +135,7 @@ final class ClientConnection {
         }
     }
 
-    /** For TLS with this client, which may take as long as the whole login. */
+    /** Returns the TLS handler for this client. Its handshake may take as long as the whole login. */
     ChannelHandler newEncryption() {
         TlsContexts contexts = gateway.tls();
         if (contexts.operators.isEmpty()) {
@@ -278,7 +277,7 @@ final class ClientConnection {
         return gatewayStops;
     }
 
-    /** The Gateway is about to stop, and waits for transactions to end. From any thread, again and again. */
+    /** The Gateway is about to stop, and waits for transactions to end. Any thread may call this, repeatedly. */
     void leaveIfIdle() {
         end(Session::leaveIfIdle, this::leaveWithoutSession);
     }
@@ -293,7 +292,7 @@ final class ClientConnection {
         }
     }
 
-    /** The Gateway stops. From any thread. */
+    /** Ends the connection because the Gateway stops. Any thread may call this. */
     void shutdown() {
         end(Session::shutdown, channel::close);
     }

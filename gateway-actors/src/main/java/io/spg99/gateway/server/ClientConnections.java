@@ -24,11 +24,7 @@ final class ClientConnections {
 
     /** @param timer runs the periodic check for revoked logins */
     ClientConnections(
-            ServerPools pools,
-            TenantDirectory tenants,
-            MockVerifiers mocks,
-            SecureRandom random,
-            EventExecutor timer) {
+            ServerPools pools, TenantDirectory tenants, MockVerifiers mocks, SecureRandom random, EventExecutor timer) {
         BackendContext backend = pools.gateway();
         GatewaySettings settings = backend.settings();
         gateway = new GatewayContext(

@@ -81,8 +81,7 @@ final class ClientInput {
             if (pending != null && pending.readableBytes() > MAX_PENDING_BYTES) {
                 client.config().setAutoRead(false);
             }
-        } else if (!client.config().isAutoRead()
-                && (server == null || server.isWritable())) {
+        } else if (!client.config().isAutoRead() && (server == null || server.isWritable())) {
             client.config().setAutoRead(true);
         }
     }

@@ -64,7 +64,6 @@ final class ClientRelay implements ServerConnection.Receiver {
     private final SessionProtocol protocol;
     private final PoolMembership membership;
     private final Listener listener;
-    
 
     /** A read of the client's channel is in progress. Its end flushes what was forwarded. */
     private boolean reading;

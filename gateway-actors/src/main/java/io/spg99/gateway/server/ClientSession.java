@@ -90,13 +90,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             Settings base,
             boolean dedicated) {
         this.connection = connection;
-        
+
         if (dedicated) {
             state.dedicate();
         }
         gateway = connection.gateway;
         client = connection.channel;
-        
+
         shared = pool.sharedData();
         memory = shared.newSessionMemory();
         carried = new CarriedSession(base, shared.values()::only, gateway.metrics()::pinned, memory);
@@ -194,7 +194,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     /** The cached answer may be out of date, so it is used only if no server connection can check the login at once. */
     private void logInWithoutWaiting(SharedValues.Welcome known) {
         state.become(Phase.IDLE);
-        ServerConnection free = known.roleId().isPresent() ? membership.dispatcher().take(this) : null;
+        ServerConnection free =
+                known.roleId().isPresent() ? membership.dispatcher().take(this) : null;
         if (free == null) {
             login.assume(known.roleId());
             output.completeLogin(known.parameters(), state.waitedNanos());
@@ -619,5 +620,4 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     public void end() {
         ending.end();
     }
-
 }

@@ -41,7 +41,6 @@ record ClusterLink(
 
     static ClusterLink open(
             ServerPools pools,
-            
             ActorSystem<?> system,
             TenantDirectory tenants,
             DatabaseLeases databases,

@@ -15,15 +15,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** A Gateway's link to its cluster: while there is none, as its node has been excluded, questions wait for the next one. */
+/** Holds a Gateway's link to its cluster. While its node is excluded, questions wait for the next link. */
 final class ClusterLinks implements TenantDirectory, CancelRouter.Peers {
 
-    /** Less than clients wait for an answer to their login. */
+    /** It is shorter than the time that clients wait for an answer to their login. */
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
-    /** Incomplete while there is none. */
+    /** It is incomplete while the Gateway has no link. */
     private volatile CompletableFuture<ClusterLink> present = new CompletableFuture<>();
-    /** The one that is there, or was last. */
+    /** The current link, or else the last one. */
     private volatile Optional<ClusterLink> latest = Optional.empty();
 
     /** Replaces the current link, also if nobody has reported its loss. */
@@ -45,7 +45,7 @@ final class ClusterLinks implements TenantDirectory, CancelRouter.Peers {
         return latest.orElseThrow();
     }
 
-    /** What one that has gone is told is lost: pools say it again to the next. */
+    /** Messages to the registry of a lost link are lost too. The pools repeat them to the next one. */
     ActorRef<GatewayRegistry.Command> registry() {
         return latest().registry();
     }
@@ -86,8 +86,7 @@ final class ClusterLinks implements TenantDirectory, CancelRouter.Peers {
     }
 
     @Override
-    public
-    CompletionStage<Boolean> cancel(int processId, int secret) {
+    public CompletionStage<Boolean> cancel(int processId, int secret) {
         return ask(link -> CancelRelay.forward(link.system(), CancelKeys.tag(processId), processId, secret));
     }
 

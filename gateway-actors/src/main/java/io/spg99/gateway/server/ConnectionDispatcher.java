@@ -260,7 +260,8 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private void clearStaleNames() {
         clearingScheduled = false;
-        for (ServerConnection server : connections.takeAllIdle(free -> free.lastUser().hasStaleName())) {
+        for (ServerConnection server :
+                connections.takeAllIdle(free -> free.lastUser().hasStaleName())) {
             server.lastUser().clearName(server, result -> {
                 if (result.failed()) {
                     drop(server);

@@ -32,10 +32,10 @@ final class DatabasePools {
     private final SessionMemory.Budgets budgets;
     private final List<ServerPool> pools = new CopyOnWriteArrayList<>();
     private final ConnectionCounts counts = new ConnectionCounts();
-    /** By the admin console. */
+    /** Whether the admin console has paused the database. */
     private volatile boolean paused;
 
-    /** @param threads that the Gateway has */
+    /** @param threads how many of the Gateway's event loops one database may use */
     DatabasePools(Supplier<EventLoop> loops, int threads, int size, SessionMemory.Budgets budgets) {
         this.budgets = budgets;
         this.loops = loops;
@@ -43,7 +43,7 @@ final class DatabasePools {
     }
 
     /**
-     * For a client that comes now; it counts until {@link ServerPool#clientGone}. Sessions that must not write have a
+     * Returns the pool for a new client, which counts until {@link ServerPool#clientGone}. Sessions that must not write have a
      * pool of their own, so no server connection ever serves both kinds.
      */
     synchronized ServerPool choose(ServerPools all, String databaseId, Map<String, String> login) {
@@ -54,8 +54,7 @@ final class DatabasePools {
                 .filter(least -> readOnly || least.clients() < CLIENTS_PER_THREAD || ordinaryPools() >= maxPools)
                 .orElseGet(() -> {
                     SharedSessionData shared = new SharedSessionData(budgets);
-                    PoolContext context =
-                            new PoolContext(all, freeLoop(), databaseId, login, shared, Optional.empty());
+                    PoolContext context = new PoolContext(all, freeLoop(), databaseId, login, shared, Optional.empty());
                     return add(new ServerPool(context, this));
                 });
         chosen.clientComes();
@@ -76,7 +75,7 @@ final class DatabasePools {
         return pool;
     }
 
-    /** One that serves none of these pools yet, if the next ones have such. */
+    /** Returns an event loop that none of these pools uses, if one of the next few is such a loop. */
     private EventLoop freeLoop() {
         EventLoop loop = loops.get();
         for (int i = 1; i < maxPools && isTaken(loop); i++) {
@@ -111,7 +110,7 @@ final class DatabasePools {
         return counts;
     }
 
-    /** What each pool may have of so many. */
+    /** Returns each pool's share of this many connections. */
     int share(int connections) {
         int sharers = Math.max(1, ordinaryPools());
         return (connections + sharers - 1) / sharers;
@@ -143,7 +142,7 @@ final class DatabasePools {
 
     /** Whether a listener of another pool does not listen again yet. */
     boolean othersHaveListenPending(ServerPool asking) {
-        // Asked for each transaction.
+        // This runs for each transaction, so it uses no stream.
         for (ServerPool pool : pools) {
             if (pool != asking && pool.dispatcher().listenRestore().listenPending()) {
                 return true;
@@ -166,13 +165,13 @@ final class DatabasePools {
 
     // ---- the admin console
 
-    /** As if they were one; empty if none is left. */
+    /** Describes the pools as if they were one. The result is empty if none is left. */
     CompletionStage<Optional<PoolLook>> look() {
         return each(pool -> pool.admin().look())
                 .thenApply(looks -> looks.stream().reduce(PoolLook::plus));
     }
 
-    /** For pools that begin now. */
+    /** Whether a new pool must begin paused. */
     boolean paused() {
         return paused;
     }

@@ -59,8 +59,7 @@ record GatewayClients(ServerPools pools) implements ClientService.Sessions {
 
     /** The session of a client that has left stays in its pool until its query has ended. */
     private static Stream<PooledSession> connected(PoolAdmin pool) {
-        return pool.sessions().stream()
-                .filter(session -> !session.status().isAbandoned());
+        return pool.sessions().stream().filter(session -> !session.status().isAbandoned());
     }
 
     private ConnectedClient describe(PoolContext pool, SessionView session) {

@@ -8,23 +8,23 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What one Gateway counts; the Prometheus names are those of the contract. */
+/** The metrics of one Gateway. Their names are promised to users. */
 final class GatewayMetrics {
 
     final Counter backendTlsOk;
     final Counter backendTlsErrors;
     final Counter backendConnects;
     final Counter checkoutTimeouts;
-    /** From the end of the login to the first ReadyForQuery, waking included; and each wait for a server connection. */
+    /** The time from a client's password check to its first ReadyForQuery, which includes a wake. */
     final Timer checkoutWait;
 
-    /** Sessions put up on a server connection, and server connections cleaned after one. */
+    /** Counts the sessions that were restored on a server connection, and the connections that were cleaned. */
     final Counter resets;
 
     private final Map<PinReason, Counter> pinned = new EnumMap<>(PinReason.class);
 
     final Counter loginFailures;
-    /** Password checks that waited, as there had been wrong passwords from the same address. */
+    /** Counts the password checks that were delayed after wrong passwords from the same address. */
     final Counter loginDelays;
     /** Server connections that are logged in. */
     final AtomicInteger backends = new AtomicInteger();

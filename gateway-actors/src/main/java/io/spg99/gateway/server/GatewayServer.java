@@ -54,7 +54,7 @@ public final class GatewayServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatewayServer.class);
 
-    /** Connections the kernel keeps for us while the loops are busy. */
+    /** The kernel queues this many connections while the event loops are busy. */
     private static final int BACKLOG = 1_024;
 
     private final MultiThreadIoEventLoopGroup loops;
@@ -93,8 +93,8 @@ public final class GatewayServer {
     }
 
     /**
-     * Loads what the first client would wait for, while something else is waited for. {@link #start} does so as well, which takes no time
-     * then. Blocks for some 100 ms.
+     * Loads the classes that the first client would wait for. It blocks for about 100 ms, so a node calls it while it
+     * waits for something else. {@link #start} then saves that time.
      */
     public static void warmUp(GatewaySettings settings) throws IOException {
         WarmUp.run(CurrentTls.load(settings.tls()).get(), settings, new MockVerifiers(new SecureRandom()));
@@ -175,7 +175,7 @@ public final class GatewayServer {
                 new CancelRouter(new CancelKeys(random), cluster));
         ServerPools pools = new ServerPools(
                 backend, () -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount()));
-        ClientConnections clients = new ClientConnections( pools, cluster, mocks, random, loops.next());
+        ClientConnections clients = new ClientConnections(pools, cluster, mocks, random, loops.next());
         pools.registerGauges(metrics);
         forgetOldRequests(loops, pools.recentRequests(), settings.pool().rememberRequests());
         cluster.set(ClusterLink.open(pools, system, tenants, databases, leaseSettings, leaseMetrics));
@@ -192,8 +192,8 @@ public final class GatewayServer {
         bootstrap.bind(settings.host(), settings.port()).addListener(bound -> {
             if (bound.isSuccess()) {
                 Channel listener = ((ChannelFuture) bound).channel();
-                GatewayServer server =
-                        new GatewayServer(loops, cluster, pools, clients, bootstrap, listener, leaseSettings, leaseMetrics, metrics);
+                GatewayServer server = new GatewayServer(
+                        loops, cluster, pools, clients, bootstrap, listener, leaseSettings, leaseMetrics, metrics);
                 LOG.info(
                         "Gateway {} listens on {}:{}, TLS by {}, {}",
                         name,
@@ -249,7 +249,7 @@ public final class GatewayServer {
      */
     public void trustSocketIn(Path directory, String owner) throws IOException {
         socket.ifPresent(former -> former.close().awaitUninterruptibly());
-        socket = Optional.of(clients.listenOnTrustedSocket( loops, directory.resolve(".s.PGSQL." + port()), owner));
+        socket = Optional.of(clients.listenOnTrustedSocket(loops, directory.resolve(".s.PGSQL." + port()), owner));
     }
 
     /**
@@ -278,10 +278,7 @@ public final class GatewayServer {
         meters.add(counting);
         cluster.set(ClusterLink.open(pools, system, tenants, databases, leases, leaseMetrics));
         pools.clusterJoined();
-        LOG.info(
-                "Gateway {} has rejoined the cluster: clients={}",
-                leases.gateway(),
-                clients.size());
+        LOG.info("Gateway {} has rejoined the cluster: clients={}", leases.gateway(), clients.size());
     }
 
     /** The port it listens on. */
@@ -289,7 +286,7 @@ public final class GatewayServer {
         return ((InetSocketAddress) listener.localAddress()).getPort();
     }
 
-    /** Returns how many sessions have a login that ends. */
+    /** Returns how many sessions have a temporary login. */
     int watchedSessions() {
         return clients.watchedSessions();
     }
@@ -346,7 +343,8 @@ public final class GatewayServer {
 
     private void stopLoops() {
         // A loop that is told to end while it runs a task closes none of its channels.
-        pools.gateway().backends()
+        pools.gateway()
+                .backends()
                 .close()
                 .addListener(closed -> loops.shutdownGracefully(0, 2, TimeUnit.SECONDS)
                         .addListener(done -> stopped.complete(Done.getInstance())));

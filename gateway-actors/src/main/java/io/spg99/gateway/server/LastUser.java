@@ -29,7 +29,8 @@ final class LastUser {
      * @return whether the backend shows the application_name of a session that has left
      */
     boolean sessionLeft(long sessionNumber, Settings onServer) {
-        staleName |= number == sessionNumber && onServer.get(Settings.APPLICATION_NAME).isPresent();
+        staleName |= number == sessionNumber
+                && onServer.get(Settings.APPLICATION_NAME).isPresent();
         return staleName;
     }
 

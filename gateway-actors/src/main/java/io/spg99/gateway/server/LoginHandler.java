@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The password check: asks the directory who the user is, then SCRAM. Nothing here asks a database for anything. */
+/** Checks a client's password. It asks the directory who the user is and then runs SCRAM, without any database. */
 final class LoginHandler extends ByteToMessageDecoder {
 
     private static final Logger LOG = LoggerFactory.getLogger(LoginHandler.class);
@@ -68,7 +68,7 @@ final class LoginHandler extends ByteToMessageDecoder {
     private final String user;
 
     /**
-     * Nobody can guess the random password of a login that ends, so its check neither waits nor makes others wait. A
+     * Nobody can guess the random password of a temporary login, so its check neither waits nor makes others wait. A
      * program that still tries an expired one would otherwise slow down every new login from its address.
      */
     private final boolean backsOff;
@@ -523,12 +523,12 @@ final class LoginHandler extends ByteToMessageDecoder {
         Map<String, String> shared = request.sharedLogin(known.owner());
         Map<String, String> own = request.ownLogin(known.pgUser());
         if (request.wantsReplica()) {
-            ReadRouter router = gateway.pools().routerOf( found.id(), shared);
+            ReadRouter router = gateway.pools().routerOf(found.id(), shared);
             connection.channel.closeFuture().addListener(closed -> router.clientGone());
             return new ClientSession(
                     connection, router.waitingPool(), router, role, own, request.settings(), dedicated);
         }
-        ServerPool pool = gateway.pools().of( found.id(), shared);
+        ServerPool pool = gateway.pools().of(found.id(), shared);
         connection.channel.closeFuture().addListener(closed -> pool.clientGone());
         return new ClientSession(connection, pool, null, role, own, request.settings(), dedicated);
     }

@@ -76,7 +76,8 @@ final class LoginWatch {
 
     /** @param loop the session's event loop, on which this is called */
     void add(Session session, TemporaryLogin login, EventExecutor loop) {
-        Future<?> expiry = loop.schedule(() -> session.terminate(EXPIRED), login.millisLeftAt(ClusterClock.now()), TimeUnit.MILLISECONDS);
+        Future<?> expiry = loop.schedule(
+                () -> session.terminate(EXPIRED), login.millisLeftAt(ClusterClock.now()), TimeUnit.MILLISECONDS);
         sessions.put(session, new Watched(login, loop, expiry));
         askLater();
     }

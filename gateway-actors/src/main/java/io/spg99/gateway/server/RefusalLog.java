@@ -9,15 +9,14 @@ import java.util.OptionalInt;
 import java.util.function.LongSupplier;
 
 /**
- * Which refusals of clients that have not logged in are worth a line of the log. Load balancers and port scanners come every
- * second with the same: the first of a kind from an address is, then one a minute, which says how many there were. Safe for use
- * by several threads.
+ * Decides which refusals before a login are logged. Load balancers and port scanners cause the same one every second.
+ * So the first of its kind from an address is logged, and then one a minute with their number. Any thread may call it.
  */
 final class RefusalLog {
 
     private static final Duration QUIET = Duration.ofMinutes(1);
 
-    /** Remembered at once; those beyond count as one kind. */
+    /** At most this many kinds are remembered. All others count as one kind. */
     private static final int MAX_KINDS = 1000;
 
     private record Kind(String address, String reason) {}
@@ -35,14 +34,14 @@ final class RefusalLog {
 
     private final LongSupplier nanoTime;
 
-    /** The longest known first. */
+    /** The oldest kind comes first. */
     private final Map<Kind, Seen> kinds = new LinkedHashMap<>();
 
     RefusalLog(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
-    /** How many of the kind were not told of before this one; empty if this one is not to be told of either. */
+    /** Returns how many refusals of this kind were left out of the log, or empty if this one is to be left out too. */
     synchronized OptionalInt tell(SocketAddress remote, String reason) {
         long now = nanoTime.getAsLong();
         String address = remote instanceof InetSocketAddress inet && inet.getAddress() != null

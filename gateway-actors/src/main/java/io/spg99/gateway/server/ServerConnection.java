@@ -116,7 +116,7 @@ final class ServerConnection implements BackendConnection.Listener {
     private final ServerSession state = new ServerSession();
     /** The parameters that PostgreSQL reports; interned by the pool. */
     private Map<String, String> reported = Map.of();
-    
+
     private NotificationReport notifications = NotificationReport.NONE;
 
     private final StatementCopies statements = new StatementCopies();

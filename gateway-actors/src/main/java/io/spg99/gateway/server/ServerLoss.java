@@ -108,5 +108,4 @@ final class ServerLoss {
             ending.abortWithServer(reason);
         }
     }
-
-    }
+}

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The pools of one Gateway, by database. */
+/** The pools of one Gateway, by database. Any thread may call the methods. */
 final class ServerPools {
 
     private final BackendContext gateway;
@@ -30,7 +30,7 @@ final class ServerPools {
     private final Map<String, ReadRouter> routers = new ConcurrentHashMap<>();
 
     private final RecentRequests recentRequests = new RecentRequests();
-    /** Since somebody last took it; pools add to it every now and then. */
+    /** The traffic since the last {@link #takeTraffic}. The pools add to it at each tick. */
     private final Map<String, Traffic> traffic = new ConcurrentHashMap<>();
 
     /**
@@ -63,17 +63,17 @@ final class ServerPools {
         all().forEach(pool -> pool.loop().execute(pool.traffic()::publish));
     }
 
-    /** For a client that comes now; it counts until {@link ServerPool#clientGone}. From any thread. */
-    ServerPool of( String databaseId, Map<String, String> login) {
-        return ofWriter( databaseId, all -> all.choose(this, databaseId, login));
+    /** Returns the pool for a new client, which counts until {@link ServerPool#clientGone}. */
+    ServerPool of(String databaseId, Map<String, String> login) {
+        return ofWriter(databaseId, all -> all.choose(this, databaseId, login));
     }
 
     /** Adds a pool for read sessions that use the writer. It shares the limit of the writer's other pools. */
     ServerPool addReadOnly(PoolContext context) {
-        return ofWriter( context.databaseId(), all -> all.add(new ServerPool(context, all)));
+        return ofWriter(context.databaseId(), all -> all.add(new ServerPool(context, all)));
     }
 
-    private ServerPool ofWriter( String databaseId, Function<DatabasePools, ServerPool> choice) {
+    private ServerPool ofWriter(String databaseId, Function<DatabasePools, ServerPool> choice) {
         AtomicReference<ServerPool> chosen = new AtomicReference<>();
         pools.compute(databaseId, (id, known) -> {
             DatabasePools all = known == null ? newGroup() : known;
@@ -92,8 +92,8 @@ final class ServerPools {
         return budgets.share(gateway.settings().pool().statementBytes());
     }
 
-    /** Returns the router for a new read session, which counts until {@link ReadRouter#clientGone}. From any thread. */
-    ReadRouter routerOf( String databaseId, Map<String, String> login) {
+    /** Returns the router for a new read session, which counts until {@link ReadRouter#clientGone}. */
+    ReadRouter routerOf(String databaseId, Map<String, String> login) {
         return routers.compute(databaseId, (id, known) -> {
             ReadRouter router = known;
             if (router == null || !router.waitingPool().hasNameOf(login)) {
@@ -119,7 +119,7 @@ final class ServerPools {
         return budgets.optional().used() + budgets.essential().used();
     }
 
-    /** Server connections that nobody uses; as of a moment ago. */
+    /** Returns the number of free server connections. It may be out of date. */
     int idle() {
         return all().stream().mapToInt(ServerPool::idle).sum();
     }
@@ -139,12 +139,11 @@ final class ServerPools {
         return List.copyOf(pools.values());
     }
 
-    /** From any thread. */
     void count(Traffic more) {
         traffic.merge(more.databaseId(), more, Traffic::plus);
     }
 
-    /** What was counted since the last call: nothing is told twice. */
+    /** Returns the traffic since the last call. */
     List<Traffic> takeTraffic() {
         return List.copyOf(traffic.keySet()).stream()
                 .map(traffic::remove)
@@ -152,7 +151,7 @@ final class ServerPools {
                 .toList();
     }
 
-    /** It serves again. Should the database have others by now, all serve. */
+    /** Lists a pool again that has reopened. If the database has other pools by now, all of them serve. */
     void restore(String server, DatabasePools own, ServerPool pool) {
         pools.compute(server, (id, known) -> {
             own.restore(pool);

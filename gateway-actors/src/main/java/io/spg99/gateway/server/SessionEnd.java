@@ -29,7 +29,6 @@ final class SessionEnd implements ClientConnection.Session, LoginWatch.Session {
     private static final SqlError IDLE_IN_TRANSACTION =
             new SqlError("25P03", "terminating connection due to idle-in-transaction timeout");
 
-    
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final SessionStatus status;
@@ -69,7 +68,6 @@ final class SessionEnd implements ClientConnection.Session, LoginWatch.Session {
     void watchLogin() {
         connection.temporary.ifPresent(temporary -> gateway.loginWatch().add(this, temporary, membership.loop()));
     }
-
 
     void clientGone() {
         ServerConnection server = state.server();
@@ -174,7 +172,10 @@ final class SessionEnd implements ClientConnection.Session, LoginWatch.Session {
     private void abort(SqlError error) {
         noteLoss();
         if (protocol.takesFinalError()) {
-            fail(!membership.pool().readOnly() && protocol.mayCommit() ? LoginWatch.withCause(ClientRelay.COMMIT_UNKNOWN, error) : error);
+            fail(
+                    !membership.pool().readOnly() && protocol.mayCommit()
+                            ? LoginWatch.withCause(ClientRelay.COMMIT_UNKNOWN, error)
+                            : error);
         } else {
             LOG.info("session {}: closed with the backend connection{}", connection.id, connection.inDatabase);
             end();

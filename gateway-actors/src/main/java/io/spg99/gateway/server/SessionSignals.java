@@ -20,7 +20,7 @@ final class SessionSignals implements CancelKeys.Target {
     private static final SqlError CANCELED =
             new SqlError("57014", "canceling the wait for the database due to user request");
     private static final SqlError CANCELED_STATEMENT = new SqlError("57014", "canceling statement due to user request");
-    
+
     private final PooledSession session;
     private final CancelKeys keys;
     private final SessionStatus status;
@@ -85,8 +85,7 @@ final class SessionSignals implements CancelKeys.Target {
     // ---- cancel requests
 
     @Override
-    public
-    CompletionStage<Done> cancel() {
+    public CompletionStage<Done> cancel() {
         CompletableFuture<Done> done = new CompletableFuture<>();
         membership.loop().execute(() -> onCancel(done));
         return done;
@@ -112,8 +111,7 @@ final class SessionSignals implements CancelKeys.Target {
     // ---- signals from SQL
 
     @Override
-    public
-    CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
+    public CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
         return CompletableFuture.completedStage(signal).thenComposeAsync(this::onSignal, membership.loop());
     }
 
@@ -154,5 +152,4 @@ final class SessionSignals implements CancelKeys.Target {
         session.terminate();
         return 0;
     }
-
-    }
+}

@@ -31,7 +31,8 @@ record SessionStatus(
         ClientInput input,
         ClientOutput output,
         SessionProtocol protocol,
-        ListenState listen) implements SessionView {
+        ListenState listen)
+        implements SessionView {
 
     /** Connections of these applications are no sign that the database is in use. */
     private static final Set<String> UNCOUNTED = Set.of("postgres_exporter", "pgbouncer_exporter", "spg99_health");
@@ -198,7 +199,6 @@ record SessionStatus(
         connection.lastRequestMillis = nowMillis;
         return true;
     }
-
 
     @Override
     public boolean allowsSleep() {

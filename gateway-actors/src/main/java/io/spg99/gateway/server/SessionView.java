@@ -79,7 +79,8 @@ interface SessionView {
     boolean hasExportedSnapshot();
 
     /** Returns the host that the client connects from, or null if it is unknown. */
-    @Nullable String host();
+    @Nullable
+    String host();
 
     boolean waits();
 

@@ -69,7 +69,9 @@ final class SignalQuestion implements BackendConnection.Listener {
             new SignalQuestion(pool, asker, prefix + CLIENT_UNKNOWN + " 0").send();
             return;
         }
-        pool.gateway().cancels().signal(new SignalRelay.Signal(
+        pool.gateway()
+                .cancels()
+                .signal(new SignalRelay.Signal(
                         action, Integer.parseInt(question.group(3)), pool.databaseId(), asker.serverId()))
                 .thenApply(outcome -> describe(action, outcome))
                 .exceptionally(failure -> GATEWAY_SILENT + " 0")

@@ -6,14 +6,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first moments of a writer: its processes have read nothing yet, and if all did so at the same time none would be through soon. So a
- * few transactions begin, and one more with each that ends. Belongs to one event loop.
+ * Limits the transactions in a writer's first moments. Its backends have read nothing yet, and would all be slow if they
+ * did so at once. So a few transactions begin, and one more with each that ends. It is confined to one event loop.
  */
 final class SlowStart {
 
     private static final int FIRST_AT_ONCE = 4;
 
-    /** Whoever holds a transaction for longer keeps nobody from beginning one. */
+    /** The limit ends after this time, so that long transactions hold nobody up. */
     private static final int MILLIS = 200;
 
     private final EventLoop loop;
@@ -21,7 +21,7 @@ final class SlowStart {
     private @Nullable Future<?> end;
     private int atOnce;
 
-    /** @param whenOver run when anybody may begin */
+    /** @param whenOver runs when the limit ends */
     SlowStart(EventLoop loop, Runnable whenOver) {
         this.loop = loop;
         this.whenOver = whenOver;
@@ -43,7 +43,7 @@ final class SlowStart {
         return end != null;
     }
 
-    /** With so many at work. */
+    /** Whether another transaction may begin while this many run. */
     boolean mayBegin(long running) {
         return running < atOnce;
     }

@@ -120,16 +120,20 @@ final class StartupHandler extends ByteToMessageDecoder {
     /** The client is told nothing but the end of the connection, which comes when the request has been delivered. */
     private void onCancel(ChannelHandlerContext ctx, StartupPacket.CancelRequest cancel) {
         finished = true;
-        connection.gateway.cancels().cancel(cancel.processId(), cancel.secretKey()).whenComplete((found, failure) -> {
-            if (failure != null || !found) {
-                LOG.info(
-                        "session {}: cancel request matches no session, remote={}{}",
-                        connection.id,
-                        connection.remote,
-                        failure == null ? "" : ", " + failure);
-            }
-            ctx.close();
-        });
+        connection
+                .gateway
+                .cancels()
+                .cancel(cancel.processId(), cancel.secretKey())
+                .whenComplete((found, failure) -> {
+                    if (failure != null || !found) {
+                        LOG.info(
+                                "session {}: cancel request matches no session, remote={}{}",
+                                connection.id,
+                                connection.remote,
+                                failure == null ? "" : ", " + failure);
+                    }
+                    ctx.close();
+                });
     }
 
     private void onStartup(ChannelHandlerContext ctx, StartupPacket.Startup startup) {

@@ -30,7 +30,8 @@ final class TrustedSocket {
     private TrustedSocket() {}
 
     /** Blocks. The permissions of the socket's directory decide who can connect. */
-    static Channel listen(ChannelHandler initializer, EventLoopGroup loops, Path socket, String owner) throws IOException {
+    static Channel listen(ChannelHandler initializer, EventLoopGroup loops, Path socket, String owner)
+            throws IOException {
         if (!Epoll.isAvailable()) {
             throw new IOException("a Unix socket needs Netty's native transport", Epoll.unavailabilityCause());
         }

@@ -178,7 +178,7 @@ class GatewayDatabaseTest {
 
     @Test
     void givenAHerd_whenAWriterComes_thenOnlyTheFirstMayConnectAheadAndAllAreGranted() {
-        List<Session> first = herd(GatewayDatabase.MAX_AHEAD - 1);
+        List<Session> first = herd(ComingWriter.MAX_AHEAD - 1);
         ActorRef<LeaseEvent> gateway = expectAcquire();
         gateway.tell(coming(2));
         first.forEach(session -> session.told.expectMessage(coming(2)));

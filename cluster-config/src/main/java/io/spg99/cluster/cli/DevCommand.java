@@ -4,20 +4,16 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.spg99.cluster.dev.DevPlatform;
-import io.spg99.cluster.dev.FirstDatabase;
-import io.spg99.cluster.dev.StockOptions;
 import io.spg99.cluster.node.SettingsFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -93,32 +89,8 @@ final class DevCommand implements Callable<Integer> {
                     + " pgvector (default: SPG99_POSTGRES_HOME, else the bundled PostgreSQL).")
     private @Nullable Path postgresHome;
 
-    @Option(
-            names = "--postgres-env",
-            description = "Create the first database from POSTGRES_USER, POSTGRES_PASSWORD and POSTGRES_DB,"
-                    + " if any is set.")
-    private boolean postgresEnv;
-
-    @Option(
-            names = "--init",
-            paramLabel = "PROGRAM",
-            description = "At the first start, run PROGRAM before clients can connect."
-                    + " It gets the first database in PGHOST, PGUSER and the like.")
-    private @Nullable Path init;
-
-    @Option(
-            names = "--parameter",
-            paramLabel = "NAME=VALUE",
-            hidden = true,
-            description = "The container's 'postgres -c': a default for all databases, if their owner may set it.")
-    private List<String> parameters = new ArrayList<>();
-
-    @Option(
-            names = "--socket-directory",
-            paramLabel = "DIR",
-            hidden = true,
-            description = "The directory of the container's Unix socket, which asks for no password.")
-    private @Nullable Path sockets;
+    @Mixin
+    private final ImageOptions image = new ImageOptions();
 
     @Option(names = "--reset", description = "Delete all data in the data directory first.")
     private boolean reset;
@@ -129,12 +101,11 @@ final class DevCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         ConsoleLog.enable(false);
-        Map<String, String> environment = postgresEnv ? System.getenv() : Map.of();
         DevPlatform platform = DevPlatform.start(
                 new DevPlatform.Options(
                         data, httpPort, gatewayPort, safekeepers, clusterPort(), idleTimeout, settings(), reset),
-                FirstDatabase.of(environment, Optional.ofNullable(init)),
-                new StockOptions(environment, parameters, Optional.ofNullable(sockets)),
+                image.firstDatabase(),
+                image.stock(),
                 this::say);
         AtomicBoolean stopping = new AtomicBoolean();
         while (serve(platform, stopping)) {
@@ -144,7 +115,7 @@ final class DevCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** @return true if the cluster has removed this node; false after a clean shutdown */
+    /** Returns true if the cluster has removed this node, and false after a clean shutdown. */
     private boolean serve(DevPlatform platform, AtomicBoolean stopping) throws IOException {
         platform.stopAtJvmShutdown(() -> stopping.set(true));
         try {

@@ -31,6 +31,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -61,17 +62,8 @@ final class NodeCommand implements Callable<Integer> {
                     + " set spg99.node.roles in the file of --config, and omit --roles.")
     private List<String> roles = List.of();
 
-    @Option(
-            names = "--safekeeper-id",
-            paramLabel = "ID",
-            description = "Which of the three Safekeepers it is: sk1, sk2 or sk3.")
-    private String safekeeperId = "";
-
-    @Option(
-            names = "--safekeeper-group",
-            paramLabel = "N",
-            description = "The Safekeeper's group (default: ${DEFAULT-VALUE}).")
-    private String safekeeperGroup = "1";
+    @Mixin
+    private final SafekeeperOptions safekeeper = new SafekeeperOptions();
 
     @Option(
             names = "--data",
@@ -178,10 +170,8 @@ final class NodeCommand implements Callable<Integer> {
 
     private void runSafekeeper() throws IOException {
         Config settings = SettingsFile.readIfAny(Optional.ofNullable(config));
-        SafekeeperId id = checkedId();
-        SafekeeperGroup group = SafekeeperGroup.parse(safekeeperGroup)
-                .orElseThrow(() ->
-                        new UserError("--safekeeper-group %s: %s".formatted(safekeeperGroup, SafekeeperGroup.RULE)));
+        SafekeeperId id = safekeeper.id();
+        SafekeeperGroup group = safekeeper.group();
         GuestNode node = guest(
                 "Safekeeper " + group.qualify(id.value()),
                 Role.SAFEKEEPER,
@@ -228,14 +218,6 @@ final class NodeCommand implements Callable<Integer> {
                         () -> new UserError(("--roles %s: must be either safekeeper or generation; for other roles,"
                                         + " set spg99.node.roles in a file and run 'spg99 node --config FILE'")
                                 .formatted(String.join(",", roles))));
-    }
-
-    private SafekeeperId checkedId() {
-        return SafekeeperId.ALL.stream()
-                .filter(id -> id.value().equals(safekeeperId))
-                .findFirst()
-                .orElseThrow(
-                        () -> new UserError("--safekeeper-id %s: must be sk1, sk2 or sk3".formatted(safekeeperId)));
     }
 
     private void checkMember() {

@@ -47,6 +47,9 @@ import java.util.function.UnaryOperator;
  */
 public final class DataDirectory implements AutoCloseable {
 
+    /** The first database of {@code dev} has this name, unless the marker has another. */
+    static final String DEFAULT_DEMO_NAME = "app";
+
     /** The secret that encrypts tenants' passwords. */
     public static final String MASTER_KEY = MasterKeyFiles.CURRENT;
 
@@ -71,7 +74,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Parts that may get a disk of their own before the first start. */
     private static final List<String> MOUNTED = List.of("postgres", "safekeepers", "logs");
 
-    /** Where PostgreSQL's files go when root's directory is closed to the user that PostgreSQL runs as. */
+    /** PostgreSQL's files go here if its user cannot enter root's directory. */
     private static final Path SYSTEM_STATE = Path.of("/var/lib/spg99");
 
     private final Path root;
@@ -262,7 +265,7 @@ public final class DataDirectory implements AutoCloseable {
                 .toList();
     }
 
-    /** One of {@link #MOUNTED} with nothing in it. */
+    /** Returns true for an empty directory that {@link #MOUNTED} names. */
     private static boolean isEmptyPart(Path path) throws IOException {
         return MOUNTED.contains(path.getFileName().toString())
                 && Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
@@ -353,7 +356,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     String demoName() throws IOException {
-        return JSON.readTree(root.resolve(MARKER).toFile()).path(DEMO_NAME).asText(FirstDatabase.DEFAULT_NAME);
+        return JSON.readTree(root.resolve(MARKER).toFile()).path(DEMO_NAME).asText(DEFAULT_DEMO_NAME);
     }
 
     /** @param disposable whether the directory has nothing of value until {@link #demoMade} */

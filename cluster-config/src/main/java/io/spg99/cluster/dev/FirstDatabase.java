@@ -20,13 +20,11 @@ import java.util.stream.Stream;
  */
 public record FirstDatabase(String name, Optional<Credentials> login, Optional<Path> init) {
 
-    static final String DEFAULT_NAME = "app";
-
     /** PostgreSQL or the platform has a use for these names of roles. */
     private static final Pattern RESERVED = Pattern.compile("pg_.*|spg99.*|public|none");
 
     public static FirstDatabase demo(Optional<Path> init) {
-        return new FirstDatabase(DEFAULT_NAME, Optional.empty(), init);
+        return new FirstDatabase(DataDirectory.DEFAULT_DEMO_NAME, Optional.empty(), init);
     }
 
     /**

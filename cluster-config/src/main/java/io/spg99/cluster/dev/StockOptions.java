@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What somebody who expects the postgres image asks of {@code dev}, beyond the {@link FirstDatabase}.
+ * Holds the options of the postgres image that {@code dev} accepts, apart from the {@link FirstDatabase}.
  *
  * @param parameters those of {@code postgres -c}, each as {@code NAME=VALUE}
  * @param sockets the directory for a Unix socket that asks for no password

@@ -9,7 +9,10 @@ import org.apache.pekko.cluster.sbr.SplitBrainResolverSettings;
 import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
-/** What {@code pekko.cluster.downing-provider-class} names. It takes Pekko's own settings; other strategies than {@code keep-majority} are Pekko's, too. */
+/**
+ * The class that {@code pekko.cluster.downing-provider-class} names. It reads Pekko's own settings, and leaves all
+ * strategies but {@code keep-majority} to Pekko.
+ */
 public final class FewestDownedProvider extends DowningProvider {
 
     private static final String KEEP_MAJORITY = "keep-majority";

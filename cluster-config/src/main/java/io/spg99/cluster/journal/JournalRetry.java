@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 final class JournalRetry {
 
-    /** The name is part of each log line, so it does not follow the name of the class. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.journal.Patience");
+    private static final Logger LOG = LoggerFactory.getLogger(JournalRetry.class);
 
     private static final Delay PAUSE = Delay.ofMillis(100);
 

@@ -45,7 +45,7 @@ public final class PodTokens {
     /** Anybody can ask to join, and must not cause a request to Kubernetes each time. */
     private static final Duration KEEP_KEYS = Duration.ofSeconds(10);
 
-    /** Port: returns the cluster's JSON Web Key Set. */
+    /** Returns the cluster's JSON Web Key Set. */
     @FunctionalInterface
     public interface SigningKeys {
         JsonNode fetch() throws IOException;

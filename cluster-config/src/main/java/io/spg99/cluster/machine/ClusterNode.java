@@ -175,7 +175,7 @@ public final class ClusterNode {
         }
     }
 
-    /** For commands on this machine. */
+    /** Returns the addresses and the key with which commands on this machine reach the platform. */
     private Map<String, Object> access() throws IOException {
         String ca = identities().caCertificate().toString();
         Map<String, Object> access = new LinkedHashMap<>();

@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * How a node is, for whoever watches over it: from the first moment of its process on, whatever it waits for.
+ * Serves a node's health, readiness and metrics. It answers from the start of the process, also while the node waits.
  *
  * <pre>
  * GET /health    200 while the process does its work, also while it waits for others

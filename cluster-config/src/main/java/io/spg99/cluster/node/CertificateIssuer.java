@@ -22,7 +22,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** On each control node: gives nodes that have not the authority's key new certificates, for what their roles need. */
+/** Runs on each control node, and issues the certificates that the roles of a node without the CA's key need. */
 final class CertificateIssuer {
 
     static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-certificates");

@@ -23,7 +23,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * On nodes that have not the authority's key: asks a control node for new certificates when half the life of the old ones is over. Whatever
+ * Runs on each node without the CA's key, and asks a control node for new certificates when half the life of the old
+ * ones is over. Whatever
  * goes wrong, it is tried again later, for a year.
  */
 final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Message> {

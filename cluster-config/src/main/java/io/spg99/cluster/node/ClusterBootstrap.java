@@ -62,10 +62,10 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-    /** In a row, at which it would be this node's turn, with others missing. */
+    /** While others are missing, it must be this node's turn at this many consecutive checks. */
     private static final int LOOKS_BEFORE = 6;
 
-    /** The same, with others that can be reached and say nothing. Each takes {@link #ANSWER_LIMIT}. */
+    /** This many checks apply if others are reachable and silent. Each of them takes {@link #ANSWER_LIMIT}. */
     private static final int LOOKS_BEFORE_SILENCE = 10;
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
@@ -103,11 +103,11 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
     private int looks;
 
     /**
-     * Until the node ends.
+     * Starts the actor, which runs until the node ends.
      *
-     * @param file     of the control nodes that there were
+     * @param file     lists the control nodes that have been members
      * @param removed  the addresses of the nodes that an operator has removed
-     * @param blocking for what blocks
+     * @param blocking runs the work that blocks
      */
     static void follow(
             ActorSystem<?> system, MemberSettings settings, Path file, Supplier<Set<String>> removed, Executor blocking)

@@ -41,10 +41,10 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a node needs to run generations. */
+/** Prepares PostgreSQL's programs and the {@link ComputeNode} with which a node runs generations. */
 public final class Computes {
 
-    /** Our own programs, unpacked when they are asked for. */
+    /** Unpacks the bundled programs when they are needed. */
     @FunctionalInterface
     public interface Unpacked {
         PostgresBinaries get() throws IOException;
@@ -58,7 +58,7 @@ public final class Computes {
     private Computes() {}
 
     /**
-     * PostgreSQL's programs for databases: those that an operator has installed and named, or else our own.
+     * Returns the PostgreSQL installation that the settings name, or else the bundled one.
      *
      * @param directory for them
      * @throws UserError if what is named cannot be used
@@ -130,10 +130,10 @@ public final class Computes {
     }
 
     /**
-     * Everything that an earlier run of the program left is gone afterwards. Blocks.
+     * Opens the compute node, and removes all that an earlier run of the program left. Blocks.
      *
      * @param postgres  directory for what PostgreSQL touches
-     * @param resources what is to be closed is added at the front
+     * @param resources gets what must be closed, at its front
      */
     static ComputeNode open(
             Config config,

@@ -23,7 +23,6 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -72,11 +71,6 @@ final class DatabaseMoves implements GenerationHost.Listener {
         }
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host", OnFailure.END_NODE);
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement", OnFailure.RESTART);
-    }
-
-    static boolean hasRole(Cluster cluster, Address node, String role) {
-        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
-                .anyMatch(member -> member.address().equals(node) && member.hasRole(role));
     }
 
     private static Optional<String> zoneOf(Cluster cluster, Optional<Address> member) {

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * When something that has several steps must be over: handed from one to the next, so that a step that takes long takes from
- * those after it and not from whoever waits.
+ * The time by which several steps must be over. Each step passes it on, so a slow step shortens the later ones and
+ * does not prolong the whole.
  *
  * @param nanos on the clock of {@link System#nanoTime}
  */
@@ -15,12 +15,12 @@ public record Deadline(long nanos) {
         return new Deadline(System.nanoTime() + time.toNanos());
     }
 
-    /** Leaves {@code share} to what comes after. */
+    /** Returns an earlier deadline, which leaves {@code share} for the later steps. */
     public Deadline before(Duration share) {
         return new Deadline(nanos - share.toNanos());
     }
 
-    /** This one, or in {@code time} if that is sooner. */
+    /** Returns this deadline, or one in {@code time} if that is sooner. */
     public Deadline atMost(Duration time) {
         Deadline other = in(time);
         return other.nanos - nanos < 0 ? other : this;
@@ -33,7 +33,7 @@ public record Deadline(long nanos) {
         }
     }
 
-    /** Zero when it has passed. */
+    /** Returns zero when the deadline has passed. */
     public Duration left() {
         return Duration.ofNanos(Math.max(0, nanos - System.nanoTime()));
     }

@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.typed.Cluster;
 
@@ -20,6 +21,7 @@ final class DeclaredBuilds {
     }
 
     static boolean has(Cluster cluster, Address node, String build) {
-        return DatabaseMoves.hasRole(cluster, node, ROLE + build);
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .anyMatch(member -> member.address().equals(node) && member.hasRole(ROLE + build));
     }
 }

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Floor {
 
-    private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.MEMBERSHIP_LOG);
+    private static final Logger LOG = LoggerFactory.getLogger(Membership.LOG_NAME);
 
     /** An outdated node names the cause only if it gets as far as the catalog, and it then leaves by itself. */
     private static final Duration TIME_TO_READ_CATALOG = Duration.ofSeconds(10);

@@ -30,8 +30,7 @@ import org.slf4j.LoggerFactory;
 /** Makes other machines nodes of this platform: their roles alone decide what they are given. */
 final class JoinAdmission implements NodeAdmission {
 
-    // The name is part of each log line, so it does not follow the name of the class.
-    private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.node.Admission");
+    private static final Logger LOG = LoggerFactory.getLogger(JoinAdmission.class);
 
     private final PlatformPki authority;
     private final NodeSettings.Secrets secrets;

@@ -55,7 +55,7 @@ public final class LastingGateway {
         server.orElseThrow().trustSocketIn(directory, owner);
     }
 
-    /** Starts it, or has it go on in this ActorSystem, until that ends. Blocks. */
+    /** Starts the Gateway, or connects the running one to this ActorSystem until that ends. Blocks. */
     GatewayServer join(
             ActorSystem<?> system,
             GatewaySettings settings,
@@ -82,12 +82,12 @@ public final class LastingGateway {
         server.ifPresent(GatewayServer::leaveCluster);
     }
 
-    /** It listens, whether or not its node is in a cluster. */
+    /** Returns true if the Gateway listens, whether or not its node is in a cluster. */
     public boolean isOpen() {
         return server.isPresent();
     }
 
-    /** Clients are told to go; those that have not after {@code limit} are cut. */
+    /** Asks the clients to disconnect, and closes the connections that remain after {@code limit}. */
     CompletionStage<Done> stop(Duration limit) {
         return server.map(running -> running.stop(limit))
                 .orElseGet(() -> CompletableFuture.completedFuture(Done.getInstance()));

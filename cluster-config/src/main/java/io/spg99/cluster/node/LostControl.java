@@ -24,7 +24,7 @@ final class LostControl {
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-    /** Consecutive checks. A control node that is merely joining becomes a member sooner. */
+    /** This many consecutive checks must agree. A control node that is merely joining becomes a member sooner. */
     private static final int LOOKS_BEFORE = 3;
 
     private final ActorSystem<?> system;
@@ -37,10 +37,10 @@ final class LostControl {
     }
 
     /**
-     * Until the node ends.
+     * Checks every second, until the node ends.
      *
      * @param controls {@code host:port} of the control nodes
-     * @param blocking for what blocks
+     * @param blocking runs the work that blocks
      */
     static Cancellable follow(ActorSystem<?> system, List<String> controls, Executor blocking) {
         LostControl lost = new LostControl(system, controls);

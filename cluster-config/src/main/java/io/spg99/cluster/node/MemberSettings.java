@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What makes a process a member of the cluster, whatever it does there.
+ * The settings with which a process joins the cluster, whatever its roles.
  *
- * @param host     at which others reach this member's ports
- * @param bind     address that they are bound to
- * @param port     of Pekko's remoting; 0 for any
- * @param seeds    {@code host:port} of members to join; empty: this one begins a cluster of its own
- * @param tls      what it shows to other members, all of which have one, too; empty: nothing is encrypted, and all are on one machine
- * @param settings of the user, see {@link SettingsFile}; may be empty
+ * @param host     the host at which others reach this member's ports
+ * @param bind     the address that those ports are bound to
+ * @param port     the port of Pekko's remoting, or 0 for any
+ * @param seeds    the {@code host:port} of members to join; without any, this member forms a cluster
+ * @param tls      its certificate; if it is empty, nothing is encrypted and all members are on one machine
+ * @param settings the user's settings, as {@link SettingsFile} has read them
  * @param recovery how often the platform was recovered from its bucket; only members with the same number form a cluster
  */
 public record MemberSettings(

@@ -26,18 +26,21 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 
-/** An ActorSystem that joins the cluster: the same settings for every member, whatever its roles. */
+/** Configures and starts the ActorSystem of a member, whatever its roles, and makes it join the cluster. */
 final class Membership {
+
+    /** The lines of this logger also go to standard error. */
+    static final String LOG_NAME = "membership";
 
     private static final String SYSTEM = "spg99";
 
-    /** Among a member's own settings: as which people know it. */
+    /** This key of a member's own settings gives the node's name. */
     static final String NAME = "spg99.member-name";
 
-    /** Among a member's own settings: the port of its Gateway. */
+    /** This key of a member's own settings gives the port of its Gateway. */
     static final String GATEWAY_PORT = "spg99.member-gateway-port";
 
-    /** Among a member's own settings: a list of further cluster roles. */
+    /** This key of a member's own settings gives a list of further cluster roles. */
     static final String MORE_ROLES = "spg99.member-roles";
 
     /** Only release 0.6.0 reads these roles. It turns a feature off beside a member that lacks one. */
@@ -62,7 +65,7 @@ final class Membership {
     /** The list of nodes shows this version. Members learn what another one can do from its roles instead. */
     private static final String VERSION = BuildVersion.read().orElse("0.0.0");
 
-    /** Less than the 10 s in which a stop is promised to be over. */
+    /** The manual promises that a stop takes less than 10 s. */
     private static final Duration HALT_AFTER = Duration.ofMillis(9500);
 
     private static final int HALTED = 1;
@@ -70,7 +73,7 @@ final class Membership {
     private Membership() {}
 
     /**
-     * Starts an ActorSystem and begins to join; goes on trying for as long as no seed answers.
+     * Starts an ActorSystem, which tries to join until a seed answers.
      *
      * @param own settings of this member's parts
      */
@@ -92,7 +95,7 @@ final class Membership {
         GossipPacer.start(system);
         MemberStandings.follow(system);
         Cluster cluster = Cluster.get(system);
-        // Whoever is the first of them would begin a cluster when it reaches no other: see ClusterBootstrap.
+        // Pekko lets the first seed form a cluster when it reaches no other. ClusterBootstrap decides that instead.
         List<Address> seeds = settings.seeds().stream()
                 .filter(seed -> !seed.equals(settings.host() + ":" + settings.port()))
                 .map(seed -> AddressFromURIString.parse("pekko://" + system.name() + "@" + seed))
@@ -130,13 +133,13 @@ final class Membership {
         });
     }
 
-    /** Whatever hangs: PostgreSQL servers end with this process, and nothing that was acknowledged needs an orderly end. */
+    /** A halt is safe, because the servers end with this process and no acknowledged commit needs an orderly end. */
     private static void haltInTime() {
         Deadline.in(HALT_AFTER).await();
         Runtime.getRuntime().halt(HALTED);
     }
 
-    /** What a member is configured with. */
+    /** Returns the whole configuration of a member. */
     static Config config(MemberSettings settings) {
         return config(settings, SettingsFile.withDefaults(settings.settings()), Map.of());
     }

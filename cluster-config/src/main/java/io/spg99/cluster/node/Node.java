@@ -292,7 +292,7 @@ public final class Node {
         return health.readiness();
     }
 
-    /** What is wrong: on a control node in the whole cluster, and otherwise on this node. */
+    /** A control node returns the problems of the whole cluster, and any other node its own. */
     public List<Health.Problem> problems() {
         return health.problems();
     }

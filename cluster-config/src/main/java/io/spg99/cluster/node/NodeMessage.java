@@ -1,4 +1,4 @@
 package io.spg99.cluster.node;
 
-/** Marker: serialized with Jackson CBOR. Nothing of it is stored: nodes speak it to each other, also those of the version before. */
+/** Marks the messages that nodes exchange as Jackson CBOR, also with the previous release. None of them is stored. */
 public interface NodeMessage {}

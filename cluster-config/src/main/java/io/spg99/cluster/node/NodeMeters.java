@@ -17,8 +17,8 @@ import java.util.List;
  */
 final class NodeMeters extends PrometheusMeterRegistry {
 
-    /** These listen to the garbage collector. The list is empty until the first scrape. */
-    private List<AutoCloseable> listeners = List.of();
+    /** These close the listeners of the garbage collector. The list is empty until the first scrape. */
+    private List<Runnable> closers = List.of();
 
     NodeMeters() {
         super(PrometheusConfig.DEFAULT);
@@ -31,12 +31,12 @@ final class NodeMeters extends PrometheusMeterRegistry {
     }
 
     private synchronized void bindJvm() {
-        if (!listeners.isEmpty() || isClosed()) {
+        if (!closers.isEmpty() || isClosed()) {
             return;
         }
         JvmGcMetrics collections = new JvmGcMetrics();
         JvmHeapPressureMetrics pressure = new JvmHeapPressureMetrics();
-        listeners = List.of(collections, pressure);
+        closers = List.of(collections::close, pressure::close);
         List.of(
                         collections,
                         pressure,
@@ -50,7 +50,7 @@ final class NodeMeters extends PrometheusMeterRegistry {
 
     @Override
     public synchronized void close() {
-        NodeResources.closeAll(listeners);
+        closers.forEach(Runnable::run);
         super.close();
     }
 }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /** A node's copy of the {@link NodeRecords}. The names of their fields are part of the format. Its methods block. */
 public final class NodeRecordsFile {
 
-    /** In the data directory. */
+    /** The file has this name in the data directory. */
     public static final String NAME = "nodes.json";
 
     private static final int FORMAT = 1;

@@ -51,10 +51,7 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
     /** The actor has this name on every node. */
     static final String NAME = "node-registry";
 
-    /** The lines of this logger also go to standard error. */
-    static final String MEMBERSHIP_LOG = "membership";
-
-    private static final Logger MEMBERSHIP = LoggerFactory.getLogger(MEMBERSHIP_LOG);
+    private static final Logger MEMBERSHIP = LoggerFactory.getLogger(Membership.LOG_NAME);
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.class);
 

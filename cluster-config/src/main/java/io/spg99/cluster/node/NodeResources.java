@@ -45,8 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeResources implements AutoCloseable {
 
-    /** The name is part of each log line, so it does not follow the name of the class. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.node.Groundwork");
+    private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
     /**
      * The storage that the computes and the Pageserver of one node share.
@@ -302,11 +301,11 @@ final class NodeResources implements AutoCloseable {
     public void close() {
         storage.handle((made, failure) -> made).join();
         threads.close();
-        closeAll(resources);
+        closeAll();
         meters.close();
     }
 
-    static void closeAll(List<AutoCloseable> resources) {
+    private void closeAll() {
         for (AutoCloseable resource : resources) {
             try {
                 resource.close();

@@ -35,12 +35,12 @@ public record NodeSettings(
      */
     public record Doors(int http, int gateway, String gatewayAddress, int wal) {
 
-        /** Of {@code host:port}; empty if that is. */
+        /** Returns the host of {@code host:port}, unless the address is empty. */
         public static Optional<String> host(String address) {
             return NodeAddresses.host(address);
         }
 
-        /** Of {@code host:port}, if it has one. */
+        /** Returns the port of {@code host:port}, if the address has one. */
         public static Optional<Integer> port(String address) {
             return NodeAddresses.port(address);
         }

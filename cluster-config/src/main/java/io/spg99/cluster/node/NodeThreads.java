@@ -43,17 +43,17 @@ final class NodeThreads implements AutoCloseable {
         }
     }
 
-    /** For the node's own work, of which only a few tasks run at a time. */
+    /** These threads do the node's own work, of which only a few tasks run at a time. */
     ExecutorService common() {
         return common;
     }
 
-    /** For the requests to one role, which can arrive in any number. */
+    /** These threads serve the requests to one role, which can arrive in any number. */
     ExecutorService of(Role role) {
         return Objects.requireNonNull(ofRoles.get(role));
     }
 
-    /** For the steps of PostgreSQL servers. */
+    /** These threads run the steps of PostgreSQL servers. */
     ExecutorService servers() {
         return servers;
     }

@@ -20,7 +20,7 @@ final class ObjectStorageMetrics implements RequestObserver {
     /** @param requests in the order of the outcomes */
     private record Meters(List<Counter> requests, Counter bytes, Timer latency) {}
 
-    /** In the order of the operations. */
+    /** The entries have the order of the operations. */
     private final List<Meters> meters;
 
     ObjectStorageMetrics(MeterRegistry registry) {

@@ -48,7 +48,7 @@ final class OversizedMessages implements Extension {
 
     private static final Duration REPORTED_FOR = Duration.ofMinutes(15);
 
-    /** By the name of the message's class. */
+    /** The key is the name of the message's class. */
     private final Map<String, Deadline> reportedUntil = new ConcurrentHashMap<>();
 
     /** The first call for an ActorSystem begins the handling. */

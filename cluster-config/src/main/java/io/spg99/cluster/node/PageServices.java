@@ -63,7 +63,7 @@ final class PageServices implements AutoCloseable {
     }
 
     /** Returns the actor that finds the services, if this node uses any. Until it runs, computes read the bucket. */
-    Optional<Behavior<PageServiceFollower.Message>> follower() {
+    Optional<Behavior<?>> follower() {
         return enabled ? Optional.of(PageServiceFollower.create(this)) : Optional.empty();
     }
 

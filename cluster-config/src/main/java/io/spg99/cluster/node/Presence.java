@@ -15,7 +15,7 @@ import java.util.Objects;
  */
 record Presence(long uid, long began, int revision, Stage stage, long since, Facts facts) {
 
-    /** In the order in which they replace each other. A node that has seen a clean stop knows more than the others. */
+    /** A later stage replaces an earlier one. A node that has seen a clean stop knows more than the others. */
     enum Stage {
         JOINING,
         UP,

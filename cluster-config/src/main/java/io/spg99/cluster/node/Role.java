@@ -9,23 +9,23 @@ import java.util.stream.Collectors;
 
 /** What a node does. A node may have several roles; {@code dev} has all but the last. */
 public enum Role {
-    /** HTTP API v2 and the catalog. */
+    /** Serves the HTTP API, and keeps the catalog. */
     CONTROL,
-    /** Database actors and their PostgreSQL servers. */
+    /** Runs Database actors and their PostgreSQL servers. */
     COMPUTE,
-    /** Clients' connections. */
+    /** Accepts the clients' connections. */
     GATEWAY,
-    /** WAL. */
+    /** Stores WAL. */
     SAFEKEEPER,
-    /** Snapshots. */
+    /** Makes snapshots, and serves pages. */
     PAGESERVER,
-    /** PostgreSQL servers of Database actors that are on other nodes. */
+    /** Runs PostgreSQL servers for Database actors that are on other nodes. */
     GENERATION;
 
-    /** All but that of {@code --roles generation}: a compute node has it, too. */
+    /** A node of a cluster may have these roles. The compute role includes {@link #GENERATION}. */
     public static final Set<Role> OF_NODES = Collections.unmodifiableSet(EnumSet.complementOf(EnumSet.of(GENERATION)));
 
-    /** Those of {@link #OF_NODES} whose words are among {@code words}. */
+    /** Returns the roles of {@link #OF_NODES} whose words are among {@code words}. */
     static Set<Role> named(Collection<String> words) {
         return OF_NODES.stream()
                 .filter(role -> words.contains(role.word()))

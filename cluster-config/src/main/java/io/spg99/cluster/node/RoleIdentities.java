@@ -6,18 +6,18 @@ import java.util.Collection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Which certificates a node needs for what it does. */
+/** Says which certificates a node needs for its roles. */
 public final class RoleIdentities {
 
     private RoleIdentities() {}
 
-    /** By the names of their files. */
+    /** Returns the file names of the certificates that these roles need. */
     public static SortedSet<String> names(Collection<Role> roles) {
         SortedSet<String> names = new TreeSet<>();
         names.add(TlsIdentity.MEMBER);
         for (Role role : roles) {
             switch (role) {
-                // It asks the system database as Gateways ask a tenant's.
+                // A control node logs in to the system database as a Gateway logs in to a tenant's.
                 case CONTROL -> names.add(TlsIdentity.GATEWAY);
                 case COMPUTE, GENERATION -> {
                     names.add(TlsIdentity.GATEWAY);

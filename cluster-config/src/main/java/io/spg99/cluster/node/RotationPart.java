@@ -31,7 +31,7 @@ final class RotationPart {
 
     private RotationPart() {}
 
-    /** For a node without the role control. */
+    /** Lets a node without the role control take part. */
     static void start(NodeContext node, IssuedIdentities identities) {
         Collection<String> names = RoleIdentities.names(node.settings().member().roles());
         rotations(node, new Requested(names, identities, node.system())).start();
@@ -58,7 +58,7 @@ final class RotationPart {
 
     private record SelfIssued(PlatformPki authority, List<String> hosts) implements NodeCertificates {
 
-        /** Those of all roles, because the API also shows a Gateway's certificate. */
+        /** A control node has the certificates of all roles, because the API also shows a Gateway's certificate. */
         @Override
         public Collection<String> names() {
             return RoleIdentities.names(Role.OF_NODES);

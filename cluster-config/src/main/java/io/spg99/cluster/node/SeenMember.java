@@ -26,8 +26,11 @@ record SeenMember(String name, boolean named, long uid, Facts facts, Stage stage
     /** A member with this role runs a {@link NodeRegistry}. The guests of {@code dev} do not. */
     private static final String DRAINABLE = "drainable";
 
+    /** A member with this role answers the questions of a node that waits for its turn to stop. */
+    static final String STOPS_IN_TURN = "stops-in-turn";
+
     static List<String> rolesOfNode(String name) {
-        return List.of(NAME + name, DRAINABLE, StopTurn.ROLE, MemberStandings.ROLE);
+        return List.of(NAME + name, DRAINABLE, STOPS_IN_TURN, MemberStandings.ROLE);
     }
 
     static String roleOfGatewayPort(String port) {

@@ -43,7 +43,9 @@ public final class SettingsFile {
 
     private static final String PLAINTEXT = "spg99.gateway.allow-plaintext";
 
-    /** What the program decides, and how to tell it. By the longest path that fits. */
+    /**
+     * The program decides these settings, and each value says what to do instead. The longest matching path applies.
+     */
     static final Map<String, String> DECIDED = Map.of(
             "spg99.gateway.host", "the node's own address is used",
             "spg99.gateway.port", "use --gateway-port",
@@ -55,7 +57,7 @@ public final class SettingsFile {
             "spg99.gateway.tls.backend-name", "the certificates in the data directory are used",
             "spg99.lifecycle.default-idle-timeout", "use --idle-timeout");
 
-    /** What a file says of a node itself. By how the path begins. */
+    /** The settings of a node's identity begin with these prefixes. */
     private static final List<String> OF_A_NODE = List.of(
             "spg99.node.",
             "spg99.address.",
@@ -88,10 +90,10 @@ public final class SettingsFile {
 
     private static final String ACTIONS = "spg99.lifecycle.lifecycle-actions";
 
-    /** What only options can say where there are any. */
+    /** A command that has options for these settings refuses them in a file. */
     static final Set<String> OPTIONS = Set.of("spg99.gateway.port", IDLE_TIMEOUT);
 
-    /** How a value may be meant; the first that the default can be read as is what the setting wants. */
+    /** A setting has the first of these kinds that fits its default value. */
     private static final List<Kind> KINDS = List.of(
             new Kind("a number", Config::getDouble),
             new Kind("a duration, such as 500ms, 30s or 5m", Config::getDuration),
@@ -134,7 +136,7 @@ public final class SettingsFile {
     }
 
     /**
-     * One that says all of a node.
+     * Reads a file that also has the node's identity.
      *
      * @throws UserError as {@link #read(Path)} does
      */
@@ -329,7 +331,7 @@ public final class SettingsFile {
     }
 
     /**
-     * What is wrong with the value of a setting that is as it should be as far as this class knows.
+     * Returns the error for a setting whose value has passed this class's checks, and which a caller refuses.
      *
      * @param settings what {@link #readNode} returned
      */

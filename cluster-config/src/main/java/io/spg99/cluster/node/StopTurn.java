@@ -38,10 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 final class StopTurn {
 
-    /** A member with this role answers an {@link Ask}. */
-    static final String ROLE = "stops-in-turn";
-
-    private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.MEMBERSHIP_LOG);
+    private static final Logger LOG = LoggerFactory.getLogger(Membership.LOG_NAME);
 
     /** The actor has this name on every node. */
     private static final String ACTOR = "stop-turn";
@@ -171,7 +168,7 @@ final class StopTurn {
         Duration limit = end.left().compareTo(ANSWER_LIMIT) < 0 ? end.left().plus(ROUND) : ANSWER_LIMIT;
         Map<String, CompletableFuture<Optional<Status>>> answers = new HashMap<>();
         for (Member member : Cluster.get(system).state().getMembers()) {
-            if (member.hasRole(ROLE)) {
+            if (member.hasRole(SeenMember.STOPS_IN_TURN)) {
                 answers.put(SeenMember.of(member, true, 0).facts().address(), ask(member, limit));
             }
         }

@@ -25,7 +25,7 @@ public final class Variables {
 
     private static final String BUCKET_KEY_FILE = "SPG99_BUCKET_KEY_FILE";
 
-    /** Those that belong to no setting. {@code VariablesTest} finds a name of the project that is missing here. */
+    /** These variables belong to no setting. {@code VariablesTest} finds a name of the project that is missing here. */
     private static final Set<String> OF_PROGRAMS = Set.of(
             // The launcher and the server program.
             "SPG99_CACHE",

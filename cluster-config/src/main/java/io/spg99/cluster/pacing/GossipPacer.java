@@ -64,7 +64,7 @@ public final class GossipPacer {
         RECEPTIONIST_ROUND
     }
 
-    /** Port: Pekko's cluster. */
+    /** Gives the pacer what it needs of Pekko's cluster. */
     interface Gossip {
 
         /** Whether all members are up and reachable, and have seen the latest state. */

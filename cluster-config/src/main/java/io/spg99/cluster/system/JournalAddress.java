@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Where journal and catalog are, for PgJDBC. */
+/** Tells PgJDBC where the journal and the catalog are. */
 public record JournalAddress(String jdbcUrl, String user, String password) {
 
-    /** For a node that uses neither the journal nor the catalog. */
+    /** A node that uses neither the journal nor the catalog has this address. */
     public static final JournalAddress NONE = new JournalAddress("", "", "");
 
     /** The URI form of libpq. PgJDBC needs the user and password separately. */

@@ -120,7 +120,7 @@ public final class SystemDatabase {
     }
 
     /**
-     * What it needs beside what every database needs.
+     * The system database needs these services beside those of every database.
      *
      * @param quorum   completes when two Safekeepers can be reached
      * @param blocking for what blocks
@@ -172,7 +172,7 @@ public final class SystemDatabase {
                         .withSettings(ClusterSingletonSettings.create(system).withRole(ShardedDatabases.ROLE)));
     }
 
-    /** On any other node: only the way to it. */
+    /** Returns a proxy, for a node that cannot host the system database. */
     public static ActorRef<Database.Command> proxy(ActorSystem<?> system) {
         return ClusterSingleton.get(system)
                 .init(SingletonActor.of(Behaviors.<Database.Command>empty(), ACTOR)

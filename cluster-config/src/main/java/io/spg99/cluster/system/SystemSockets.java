@@ -4,7 +4,7 @@ import io.spg99.storage.socket.JdbcSocketFactory;
 import java.io.IOException;
 import java.net.Socket;
 
-/** Made by PgJDBC, by its name: sockets to the system database, whatever address is asked for. */
+/** Opens sockets to the system database, whatever address is asked for. PgJDBC creates this class by its name. */
 public final class SystemSockets extends JdbcSocketFactory {
 
     private final String writer;

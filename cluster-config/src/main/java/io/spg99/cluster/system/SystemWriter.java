@@ -54,7 +54,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
     private static final Duration ACQUIRE_RETRY = Duration.ofSeconds(1);
     private static final Duration RECONNECT_DELAY = Duration.ofMillis(20);
 
-    /** After a refusal. */
+    /** The node waits this long after a refusal. */
     private static final Duration ASK_AGAIN = Duration.ofMillis(500);
 
     private final String id = UUID.randomUUID().toString();

@@ -24,7 +24,7 @@ record AccountRoutes(AccountRow accountRow) {
         return accountRow.read().thenApply(AccountRoutes::answer);
     }
 
-    /** What is not sent is forgotten: a contact is one thing. */
+    /** Replaces the whole contact, so a field that is not sent is cleared. */
     private CompletionStage<HttpResponse> contact(ApiRequest request) {
         JsonBody body = request.body();
         return accountRow

@@ -22,12 +22,12 @@ import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import org.apache.pekko.stream.javadsl.Flow;
 import scala.jdk.javaapi.DurationConverters;
 
-/** Where the API is. What answers there may change: clients notice nothing, and their connections stay open. */
+/** The port of the API. Its routes can be replaced while the connections of clients stay open. */
 public final class ApiPort {
 
     private static final int MOST_CONNECTIONS = 1024;
 
-    /** Connections beyond the limit and its reserve that are accepted, only to be told so. */
+    /** So many connections beyond the limit and its reserve are accepted, only to be refused. */
     private static final int MOST_REFUSED = 256;
 
     /** A provider's redirect carries a code, which can exceed Pekko's default of 2,048 characters. */
@@ -41,7 +41,7 @@ public final class ApiPort {
         this.binding = binding;
     }
 
-    /** Fails with {@link BindException}, its message naming the address, if that is taken or not ours. */
+    /** Fails with a {@link BindException} that names the address if that is not free. */
     static CompletionStage<ApiPort> open(ActorSystem<?> system, ApiSettings settings, HttpApi first) {
         AtomicReference<HttpApi> api = new AtomicReference<>(first);
         ConnectionLimit limit = new ConnectionLimit(MOST_CONNECTIONS);
@@ -83,7 +83,7 @@ public final class ApiPort {
         return clear;
     }
 
-    /** Requests that are worked on get their answer from what they came to. */
+    /** A request in progress is still answered by the routes that received it. */
     void answerWith(HttpApi next) {
         api.set(next);
     }
@@ -92,7 +92,7 @@ public final class ApiPort {
         return binding.localAddress().getPort();
     }
 
-    /** Nobody can connect any more; requests that are worked on have {@code limit} to end. */
+    /** Stops accepting connections, and gives the requests in progress {@code limit} to end. */
     public CompletionStage<?> close(Duration limit) {
         return binding.terminate(limit);
     }

@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.group.Groups;
 import io.spg99.lifecycle.group.Mover;
@@ -12,6 +14,8 @@ import io.spg99.lifecycle.operation.OperationServices;
 import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.role.RoleListener;
+import io.spg99.lifecycle.sibling.SiblingServer;
+import io.spg99.lifecycle.sibling.SiblingStatements;
 import io.spg99.lifecycle.signin.ProviderSettings;
 import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.lifecycle.sql.SqlSettings;
@@ -19,6 +23,7 @@ import io.spg99.settings.LibraryNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Builds the routes of all features. No other class of the API sees the whole {@link Catalog}. */
@@ -85,14 +90,25 @@ final class ApiWiring {
         OperationIds names = new OperationIds();
         OperationLog events = new OperationLog(catalog.events(), names);
         AuditRecorder audit = new AuditRecorder(system, catalog.audit(), node.meters(), names);
-        new SiblingApi(operations("statement about a database"), new StatementLog(audit, events))
-                .serve(system, catalog);
+        serveStatements(new SiblingApi(operations("statement about a database"), new StatementLog(audit, events)));
         return new HttpApi(
                 system,
                 settings,
                 routes,
                 new CatalogRequestServices(
                         catalog.apiKeys(), catalog.browsers(), new Idempotency(catalog.answers()), events, audit));
+    }
+
+    /** Answers the statements of all nodes until the actor system ends. */
+    private void serveStatements(SiblingApi api) {
+        SiblingStatements statements = new SiblingStatements(
+                catalog.siblings(),
+                catalog.roles(),
+                catalog.tenants(),
+                api,
+                config.getBoolean(SiblingStatements.SETTING));
+        Supervisor.of(system)
+                .spawn(SiblingServer.create(statements::answer), "siblings-" + UUID.randomUUID(), OnFailure.RESTART);
     }
 
     /** Returns the routes that {@code openapi.json} describes. */

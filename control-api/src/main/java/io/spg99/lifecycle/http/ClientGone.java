@@ -6,8 +6,8 @@ import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * Whether a connection is still there: who works long for an answer stops when nobody waits for it. A connection's requests are worked on
- * one after the other.
+ * Tells a long request that its connection has ended, so that it can stop. The requests of a connection are handled one
+ * after the other.
  */
 final class ClientGone {
 
@@ -15,7 +15,7 @@ final class ClientGone {
 
     private boolean isGone;
 
-    /** Of the request that is worked on: who waits for it is forgotten with that, however long the connection lives. */
+    /** Each request gets a new future, so that a long connection does not keep the waiters of earlier requests. */
     private CompletableFuture<Void> gone = new CompletableFuture<>();
 
     synchronized HttpRequest begin(HttpRequest request) {

@@ -14,19 +14,19 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Port: the nodes of this platform, as the one that is asked sees them. Asked at each request; must not block. */
+/** Port: the nodes of this platform, as this node sees them. It is asked at each request, and must not block. */
 @FunctionalInterface
 public interface ClusterNodes {
 
-    /** Every node that has joined and was not removed, also if it is stopped or lost. Needs no catalog. */
+    /** Returns every node that has joined and was not removed, also if it is stopped or lost. It needs no catalog. */
     List<ClusterNode> all();
 
-    /** The {@code host:port} of each Gateway among {@link #all}, whatever its state. */
+    /** Returns the {@code host:port} of each Gateway among {@link #all}, whatever its state. */
     default List<String> gateways() {
         return List.of();
     }
 
-    /** The {@code host:port} of each member, reachable or not, whose program does not know this format. */
+    /** Returns the {@code host:port} of each member, reachable or not, whose program does not know this format. */
     default List<String> membersWithout(Format format) {
         return List.of();
     }
@@ -66,7 +66,7 @@ public interface ClusterNodes {
     /** The same request may succeed later. */
     record Failed(String reason) implements Outcome {}
 
-    /** One item for each node that uses object storage and answers in time. */
+    /** Returns an item for each node that uses object storage and answers in time. */
     default CompletionStage<List<NodeStorage>> storage() {
         return completedStage(List.of());
     }
@@ -76,7 +76,7 @@ public interface ClusterNodes {
         return completedStage(new InstalledBuilds(List.of()));
     }
 
-    /** One item for each compute node that reports its disk in time. */
+    /** Returns an item for each compute node that reports its disk in time. */
     default CompletionStage<List<ComputeDisk>> computeDisks() {
         return completedStage(List.of());
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A DSN that came with a request. Whose address is in it does not matter: it is for the platform's own Gateway. */
+/** Reads the DSN of a request. Its address is ignored, because the login always goes to the platform's own Gateway. */
 final class ConnectionString {
 
     static final String HEADER = "Neon-Connection-String";
@@ -18,7 +18,7 @@ final class ConnectionString {
     private static final Pattern FORM = Pattern.compile(
             "postgres(?:ql)?://(?<user>[^:@/?#]+):(?<password>[^/?#]*)@[^@/?#]*/(?<database>[^/?#]+)(?:\\?(?<query>[^#]*))?");
 
-    /** Parameters that are for the server; the others tell a client how to connect. */
+    /** These parameters are for the server. The others tell a client how to connect. */
     private static final Set<String> FOR_SERVER = Set.of("options", "application_name");
 
     private ConnectionString() {}

@@ -109,7 +109,7 @@ record DatabaseRoutes(
                         .<NewDatabase.Contents>map(NewDatabase.Branch::new)
                         .orElse(new NewDatabase.Empty(importSource)),
                 start,
-                body.postgres());
+                new BuildFields(body).postgres());
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
@@ -158,23 +158,25 @@ record DatabaseRoutes(
 
     private Change.Settings settingsIn(ApiRequest request) {
         JsonBody body = request.body();
+        BuildFields build = new BuildFields(body);
         boolean alone = DatabaseSetting.fieldsAnd(From.NAME).stream().noneMatch(body::has);
-        if (body.maxPause().isPresent() && !body.has(Change.BUILD)) {
+        if (build.maxPause().isPresent() && !body.has(Change.BUILD)) {
             throw ApiError.field(Change.MAX_PAUSE, "limits a change of build: send it with \"" + Change.BUILD + "\"");
         }
-        if (body.dropsSlots() && !body.has(Change.BUILD)) {
+        if (build.dropsSlots() && !body.has(Change.BUILD)) {
             throw ApiError.field(
                     Change.DROP_SLOTS, "belongs to a change of build: send it with \"" + Change.BUILD + "\"");
         }
         return new Change.Settings(
                 request.target(),
                 SettingFields.read(body, settings::initialValue),
-                body.text(Change.BUILD).map(name -> new Change.Build(name, alone, body.maxPause(), body.dropsSlots())),
+                body.text(Change.BUILD)
+                        .map(name -> new Change.Build(name, alone, build.maxPause(), build.dropsSlots())),
                 request.header("If-Match")
                         .map(tags -> Arrays.stream(tags.split(",", -1))
                                 .map(String::strip)
                                 .toList()),
-                body.postgresVersion());
+                build.postgresVersion());
     }
 
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {

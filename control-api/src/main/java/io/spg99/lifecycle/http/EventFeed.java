@@ -54,7 +54,7 @@ final class EventFeed {
         this.events = events;
     }
 
-    /** Some events after number {@code last}, in order, as soon as there are any; nothing if nothing happens for a while. */
+    /** Returns some events after number {@code last} as soon as there are any, or none after a quiet while. */
     CompletionStage<List<Row>> after(long last) {
         synchronized (this) {
             if (!polling) {

@@ -17,12 +17,12 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * What happens to databases, as server-sent events. A client that comes back says with {@code Last-Event-ID} what it had last, and
- * misses nothing; one that says nothing hears what happens from now on.
+ * Streams what happens to databases as server-sent events. A client that returns with {@code Last-Event-ID} misses
+ * nothing. Any other client gets the events from now on.
  */
 final class EventRoutes {
 
-    /** @param operations whether what keys asked for is heard as well: who follows states alone need not know of it */
+    /** @param operations whether the client also wants the events of requests, and not only those of states */
     private record Position(long last, boolean operations, ApiKey key) {}
 
     private final EventRows events;

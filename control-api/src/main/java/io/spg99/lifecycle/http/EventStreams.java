@@ -35,7 +35,7 @@ final class EventStreams {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
-    /** Less than proxies and the HTTP server wait for. */
+    /** A silent stream gets a comment after this time, which is less than proxies and the HTTP server wait. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
 
     private static final ByteString COMMENT = ByteString.fromString(":\n\n");

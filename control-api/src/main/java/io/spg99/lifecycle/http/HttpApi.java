@@ -26,7 +26,7 @@ import org.apache.pekko.stream.javadsl.Flow;
  */
 final class HttpApi {
 
-    /** No request of this API comes near it. */
+    /** No valid request of this API comes near this size. */
     static final int MAX_BODY_BYTES = 64 * 1024;
 
     private final ApiSettings settings;
@@ -42,9 +42,9 @@ final class HttpApi {
     }
 
     /**
-     * The requests of one connection, one after the other.
+     * Answers the requests of one connection, one after the other.
      *
-     * @param current what answers the next one
+     * @param current returns the API that answers the next request
      */
     static Flow<HttpRequest, HttpResponse, NotUsed> connection(
             Supplier<HttpApi> current, ConnectionLimit.Client client) {
@@ -54,8 +54,7 @@ final class HttpApi {
                     ended.whenComplete((done, failure) -> gone.tell());
                     return nothing;
                 })
-                // The next one is asked for while the last is worked on: otherwise nobody would see the connection end
-                // meanwhile.
+                // Without demand for the next request, the stream would not notice that the connection has ended.
                 .buffer(1, OverflowStrategy.backpressure())
                 .mapAsync(1, request -> client.answer(gone.begin(request), current.get()::handle))
                 .watchTermination((nothing, ended) -> {

@@ -66,7 +66,7 @@ record Idempotency(KeptAnswers answers) {
         return ApiError.conflict("this Idempotency-Key was used for another request: use a new key for each request");
     }
 
-    /** An answer that may be another one next time is not kept. */
+    /** An error of the server is not kept, because a repetition may succeed. */
     private CompletionStage<HttpResponse> first(
             ApiRequest request, String word, Supplier<CompletionStage<HttpResponse>> handler) {
         ApiKey key = request.key();

@@ -53,7 +53,10 @@ final class JobServices implements OwnerSessions {
         return start(client, tenant, database, inSession(database, work));
     }
 
-    /** The same in a session that no function or view of the database can make writable. It fails with an {@link ApiError}. */
+    /**
+     * Runs the work in a session that no function or view of the database can make writable. It fails with an {@link
+     * ApiError}.
+     */
     <T> CompletableFuture<T> read(
             Found database, Optional<InetAddress> client, Duration timeLimit, OwnerSessions.Work<T> work) {
         String databaseName = database.row().spec().name();

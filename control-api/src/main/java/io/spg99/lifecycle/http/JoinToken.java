@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What another machine needs to join, in one word: {@code secret.fingerprint.url[,url]}.
+ * Holds what another machine needs to join, in one word: {@code secret.fingerprint.url[,url]}.
  *
- * @param fingerprint of the authority: tells whether it is the right server that answers
- * @param urls        of control nodes
+ * @param fingerprint that of the CA, by which the machine recognizes the platform's API
+ * @param urls        those of the control nodes
  */
 public record JoinToken(String secret, String fingerprint, List<String> urls) {
 
@@ -18,7 +18,7 @@ public record JoinToken(String secret, String fingerprint, List<String> urls) {
         urls = List.copyOf(urls);
     }
 
-    /** Empty if it is none, or not all of it. */
+    /** Returns empty if the word is not a complete token. */
     public static Optional<JoinToken> parse(String word) {
         if (!FORM.matcher(word).matches()) {
             return Optional.empty();

@@ -7,11 +7,7 @@ import io.spg99.base.time.Durations;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.model.Profile;
-import io.spg99.lifecycle.operation.Change;
-import io.spg99.lifecycle.operation.PostgresChoice;
-import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.time.ClusterClock;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -24,10 +20,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A request's JSON object, read field by field; every complaint names its field. {@code null} counts as absent. */
+/**
+ * Reads the JSON object of a request field by field. Every error names its field, and {@code null} counts as absent.
+ */
 final class JsonBody {
-
-    private static final Duration LONGEST_PAUSE = Duration.ofDays(1);
 
     /** Stands for the body of a request that has none. */
     static final byte[] NOTHING = {'{', '}'};
@@ -110,18 +106,18 @@ final class JsonBody {
         });
     }
 
-    /** Loosely checked: only a letter that arrives proves an address. */
+    /** The check is loose, because only a mail that arrives proves an address. */
     Optional<String> email(String field) {
         String rule = "must be an email address, such as ada@example.com";
         return label(field).map(parsed(field, text -> Optional.of(text).filter(EMAIL.asMatchPredicate()), rule));
     }
 
-    /** One of the words that {@code parser} knows. */
+    /** Reads one of the words that {@code parser} knows. */
     <T> Optional<T> word(String field, Function<String, Optional<T>> parser, List<String> known) {
         return text(field).map(parsed(field, parser, "must be one of " + String.join(", ", known)));
     }
 
-    /** A string or a number that {@code parser} reads; {@code rule} follows the field's name in a complaint. */
+    /** Reads a string or a number with {@code parser}. In an error, {@code rule} follows the field's name. */
     <T> Optional<T> value(String field, Function<String, Optional<T>> parser, String rule) {
         return node(field).map(JsonNode::asText).map(parsed(field, parser, rule));
     }
@@ -133,7 +129,10 @@ final class JsonBody {
                 .map(parsed(field, parser, rule));
     }
 
-    /** An inner object. Its fields are named with their path, like {@code from.at}, in {@code known} and afterwards. */
+    /**
+     * Reads an inner object. Its fields are named with their path, like {@code from.at}, in {@code known} and
+     * afterwards.
+     */
     Optional<JsonBody> object(String field, List<String> known, String example) {
         return node(field, JsonNode::isObject, "must be an object, like " + example)
                 .map(node -> {
@@ -143,7 +142,7 @@ final class JsonBody {
                 });
     }
 
-    /** An array of such words; empty if the field is absent. */
+    /** Reads an array of words that {@code parser} knows. It is empty if the field is absent. */
     <T> List<T> words(String field, Function<String, Optional<T>> parser, List<String> known) {
         String rule = "must be a list with values from " + String.join(", ", known);
         return node(field, JsonNode::isArray, rule).stream()
@@ -153,7 +152,7 @@ final class JsonBody {
                 .toList();
     }
 
-    /** An object whose values are all strings; empty if the field is absent. */
+    /** Reads an object whose values are all strings. It is empty if the field is absent. */
     Map<String, String> texts(String field) {
         Map<String, String> texts = new LinkedHashMap<>();
         Predicate<JsonNode> valid =
@@ -168,7 +167,7 @@ final class JsonBody {
         return text(field).filter(text -> !text.isEmpty());
     }
 
-    /** The same for what was valid already, and is repeated to others. */
+    /** Returns a text that has been checked already, for a log or an event. */
     Optional<String> shown(String field) {
         return node(field).filter(JsonNode::isTextual).map(JsonNode::textValue);
     }
@@ -212,26 +211,6 @@ final class JsonBody {
         return text(field).map(parsed(field, Profile::parse, "must be one of " + Arrays.toString(Profile.values())));
     }
 
-    Optional<PostgresMajor> postgresVersion() {
-        return value(PostgresChoice.VERSION, PostgresChoice::parse, "must be " + PostgresMajor.alternatives());
-    }
-
-    Optional<Duration> maxPause() {
-        return value(
-                Change.MAX_PAUSE,
-                text -> Durations.parse(text)
-                        .filter(limit -> limit.toSeconds() > 0 && limit.compareTo(LONGEST_PAUSE) <= 0),
-                "must be a duration from 1s to 1d, such as 30s or 5m");
-    }
-
-    boolean dropsSlots() {
-        return bool(Change.DROP_SLOTS).orElse(false);
-    }
-
-    PostgresChoice postgres() {
-        return new PostgresChoice(postgresVersion(), text(Change.BUILD));
-    }
-
     /** Reads a time in the future, or a duration from now. */
     Optional<Instant> expiry(String field) {
         try {
@@ -252,7 +231,7 @@ final class JsonBody {
         return value(field, text -> ApiTimes.parseFuture(text, now).filter(now::isBefore), rule);
     }
 
-    /** 0 or 1. */
+    /** Reads a number of writers, which is 0 or 1. */
     Optional<Boolean> scale(String field) {
         Predicate<JsonNode> valid = node -> node.isInt() && node.intValue() >= 0 && node.intValue() <= 1;
         return node(field, valid, "must be 0 (no writer) or 1 (a writer)").map(node -> node.intValue() == 1);

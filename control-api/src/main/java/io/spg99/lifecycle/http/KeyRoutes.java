@@ -55,7 +55,7 @@ record KeyRoutes(ApiKeys keys, BrowserLogins browsers, EventRows events, KeyFiel
                 Route.post("/v2/keys/current/login-link", this::link));
     }
 
-    /** Logs a browser in as the holder of the request's key: it can do there what it could do without. */
+    /** Returns a link that logs a browser in with the request's key. The browser gets no right that the key lacks. */
     private CompletionStage<HttpResponse> link(ApiRequest request) {
         return browsers.link(request.key())
                 // The token is in the fragment, which browsers do not send, so it reaches no log.

@@ -6,19 +6,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** Port: what makes another machine a node of this platform. Whether it may become one, {@link NodeRoutes} has found out before. */
+/** Port: makes another machine a node of this platform. The caller has checked that it may become one. */
 public interface NodeAdmission {
 
-    /** What a node may do, as words. */
+    /** Returns the names of the roles that a node can have. */
     Set<String> roles();
 
-    /** Where other machines reach this API; at least one. */
+    /** Returns the URLs at which other machines reach this API. There is at least one. */
     List<String> urls();
 
-    /** Of the authority's certificate: SHA-256 in hexadecimal digits. */
+    /** Returns the SHA-256 of the CA's certificate, in hexadecimal digits. */
     String fingerprint();
 
-    /** The certificates of the CAs that the platform trusts now, in PEM; empty if they never change. */
+    /** Returns the certificates of the CAs that the platform trusts now, in PEM, or empty if they never change. */
     default Optional<String> trustedCas() {
         return Optional.empty();
     }
@@ -63,7 +63,7 @@ public interface NodeAdmission {
             int recovery) {}
 
     /**
-     * What the platform is.
+     * The platform's own secrets, which only a control node gets.
      *
      * @param caKey     in PEM
      * @param masterKey as the node stores it

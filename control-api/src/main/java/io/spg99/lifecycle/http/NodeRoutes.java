@@ -54,7 +54,7 @@ final class NodeRoutes {
 
     private static final Duration DEFAULT_LIFE = Duration.ofHours(1);
 
-    /** A token is for a machine that is being set up: one that is forgotten should not be a door for long. */
+    /** A token is for a machine that is being set up, so a forgotten one must not stay valid for long. */
     private static final Duration LONGEST_LIFE = Duration.ofDays(7);
 
     private static final Pattern HOST =
@@ -67,7 +67,7 @@ final class NodeRoutes {
     private final List<String> roles;
     private final ClusterNodes nodes;
 
-    /** Empty while the platform has no catalog. */
+    /** This is empty while the platform has no catalog. */
     private final Optional<DrainRecords> drains;
 
     NodeRoutes(
@@ -184,7 +184,7 @@ final class NodeRoutes {
         return new TreeSet<>(body.words("roles", word -> Optional.of(word).filter(roles::contains), roles));
     }
 
-    /** The token is used up when all else is done: who sends something wrong may correct it. */
+    /** The token is used up last, so that a client can correct a wrong request and send it again. */
     private CompletionStage<HttpResponse> join(ApiRequest request) {
         JsonBody body = request.body();
         String token = body.secret("token")

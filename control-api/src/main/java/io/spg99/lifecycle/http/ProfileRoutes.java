@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** The CPU and memory of L1 to L5, which an operator can change in the settings. */
+/** Lists the CPU and memory of L1 to L5, which an operator can change in the settings. */
 final class ProfileRoutes {
 
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)

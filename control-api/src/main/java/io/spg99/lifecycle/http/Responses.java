@@ -12,7 +12,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
 
-/** Answers in JSON. */
+/** Builds the JSON responses of the API. */
 final class Responses {
 
     /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
@@ -28,7 +28,7 @@ final class Responses {
         return json(status, ByteString.fromString(write(value)));
     }
 
-    /** @param json as it was sent before */
+    /** @param json the text of an earlier response */
     static HttpResponse text(StatusCode status, String json) {
         return json(status, ByteString.fromString(json));
     }
@@ -66,7 +66,7 @@ final class Responses {
         return allowed == null ? response : response.addHeader(RawHeader.create("Allow", allowed.toString()));
     }
 
-    /** For a request that is answered while its work may still go on. */
+    /** Answers a request whose work may still go on. */
     static HttpResponse outcomeUnknown(String cause) {
         record Body(String error, String message, Map<String, ?> details, String outcome) {}
         String message = cause + ", so the outcome is unknown: check whether the request took effect before you retry";

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** Rotation of the master key and of the CA. A request that is answered with 202 continues when it is sent again. */
+/** Rotates the master key and the CA. A request that is answered with 202 continues when it is sent again. */
 record RotationRoutes(Optional<KeyRotation> rotation) {
 
     private static final List<String> STEPS =

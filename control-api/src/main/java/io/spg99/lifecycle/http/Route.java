@@ -15,7 +15,7 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
- * One row of the API.
+ * One route of the API, with the rights that it needs.
  *
  * @param pattern path; a part in braces matches any one part
  * @param access  whether an API key is needed, and which
@@ -47,7 +47,7 @@ record Route(
         BRANCH_KEY,
         /** Any key but a branch key. A tenant that the key does not see gets 404. */
         KEY,
-        /** One that sees the whole account. */
+        /** A key that sees the whole account. */
         ACCOUNT
     }
 
@@ -93,7 +93,7 @@ record Route(
         return new Route(method, pattern, Access.OPEN, needs, query, body, isRaw, mayBeEmpty, limited, handler);
     }
 
-    /** Not for keys of one tenant. */
+    /** Refuses the keys of one tenant. */
     Route accountWide() {
         return new Route(method, pattern, Access.ACCOUNT, needs, query, body, isRaw, mayBeEmpty, limited, handler);
     }
@@ -106,7 +106,7 @@ record Route(
         return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, mayBeEmpty, limited, handler);
     }
 
-    /** Only for keys that may do everything in their account. */
+    /** Admits only the keys that may do everything in their account. */
     Route forAdmins() {
         return accountWide().needs(Permission.values());
     }
@@ -121,7 +121,7 @@ record Route(
         return forLimitedKeys(SqlNeed.NOTHING);
     }
 
-    /** The same for a key that also has this SQL access. */
+    /** Admits a limited key with the permissions and this SQL access. */
     Route forLimitedKeys(SqlNeed sql) {
         return with(new Limited(sql, true));
     }
@@ -171,7 +171,7 @@ record Route(
         return new Route(method, pattern, access, needs, query, body, true, mayBeEmpty, limited, handler);
     }
 
-    /** The named parts of {@code path}, if it matches. */
+    /** Returns the named parts of {@code path}, or empty if it does not match. */
     Optional<Map<String, String>> match(String path) {
         String[] wanted = pattern.split("/", -1);
         String[] parts = path.split("/", -1);

@@ -11,7 +11,10 @@ import org.apache.pekko.http.javadsl.model.headers.Cookie;
 import org.apache.pekko.http.javadsl.model.headers.HttpCookiePair;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** How a browser carries its session, and how a request that comes of itself is told from one that another site has caused. */
+/**
+ * Reads and sets the cookies of a browser, and tells a request of the Console's own page from one that another site has
+ * caused.
+ */
 final class SessionCookie {
 
     private static final String SESSION = "spg99_session";
@@ -23,7 +26,7 @@ final class SessionCookie {
 
     private SessionCookie() {}
 
-    /** Cookies of one host are shared by its ports: each platform there has a name of its own. */
+    /** All ports of a host share its cookies, so the name of a cookie contains the port. */
     private static String name(String kind, HttpRequest request) {
         String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
         String port = host.substring(host.lastIndexOf(':') + 1);

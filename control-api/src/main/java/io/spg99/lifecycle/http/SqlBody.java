@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * A request for SQL, as {@code @neondatabase/serverless} sends it: {@code {"query", "params"}}, or {@code {"queries": […]}} for a
- * transaction, with headers that say how. Fields that a newer client sends are passed over.
+ * Reads a request for SQL as {@code @neondatabase/serverless} sends it: {@code {"query", "params"}}, or {@code
+ * {"queries": […]}} for a transaction, with options in headers. It ignores the fields that a newer client adds.
  */
 final class SqlBody {
 
@@ -55,7 +55,7 @@ final class SqlBody {
         }
     }
 
-    /** All that decides what runs and how it is answered. */
+    /** Returns everything that decides what runs and how it is answered. */
     String identity() {
         return header(RAW_TEXT) + " " + header(ARRAY_MODE) + " " + begin() + "\n" + body;
     }
@@ -85,7 +85,7 @@ final class SqlBody {
         return statement(body);
     }
 
-    /** Several statements in one text, for who reads the results one after the other; empty if it is not asked for that. */
+    /** Returns the statements of the field {@code script}, or empty if the body has none. */
     Optional<SqlWork> script() {
         JsonNode script = body.path(SCRIPT);
         if (script.isMissingNode()) {
@@ -201,7 +201,7 @@ final class SqlBody {
                 true);
     }
 
-    /** As PostgreSQL reads it; empty for NULL. */
+    /** Returns the text that PostgreSQL reads, or empty for NULL. */
     private static Optional<String> parameter(JsonNode value) {
         if (value.isNull()) {
             return Optional.empty();

@@ -19,7 +19,7 @@ import java.io.IOException;
  */
 final class SqlJson {
 
-    /** Each takes memory beside its text: a body of nothing but brackets would take many times its size. */
+    /** Each token takes memory beside its text, so a body of brackets would take many times its size. */
     private static final int MAX_TOKENS = 1_000_000;
 
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** Turns the outcome of a request for SQL into its HTTP response. */
 final class SqlResponses {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SqlRoutes.class);
+    private static final Logger LOG = LoggerFactory.getLogger(SqlResponses.class);
 
     /** A longer body is sent and counted in pieces, so that a client who leaves is not charged for the rest. */
     private static final int PIECE_BYTES = 64 * 1024;
@@ -65,7 +65,7 @@ final class SqlResponses {
         };
     }
 
-    /** The same response, whose body is counted as the connection takes it. */
+    /** Returns the response with a body that is counted as the connection takes it. */
     static HttpResponse counted(HttpResponse response, SqlEgress egress) {
         ByteString body = ((HttpEntity.Strict) response.entity()).getData();
         if (body.size() <= PIECE_BYTES) {

@@ -36,11 +36,9 @@ record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
     }
 
     private CompletionStage<HttpResponse> upgrade(ApiRequest request) {
+        BuildFields build = new BuildFields(request.body());
         DatabaseOperations.Upgrade upgrade = new DatabaseOperations.Upgrade(
-                request.target(),
-                request.body().postgres(),
-                request.body().maxPause(),
-                request.body().dropsSlots());
+                request.target(), build.postgres(), build.maxPause(), build.dropsSlots());
         Optional<String> trialId = request.body()
                 .value(
                         UpgradeReport.TRIAL_ID,

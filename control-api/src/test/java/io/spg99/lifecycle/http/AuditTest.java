@@ -204,8 +204,7 @@ class AuditTest {
     @Test
     void givenSecretsInEveryPlaceOfEveryRoute_thenEachRouteIsRecordedAndNoSecretIs() {
         String app = database("secrets");
-        List<Route> routes = Stream.concat(
-                        API.wiring(SERVICES).describedRoutes().stream(), API.wiring(SERVICES).consoleRoutes().stream())
+        List<Route> routes = Stream.concat(API.describedRoutes(SERVICES).stream(), API.consoleRoutes(SERVICES).stream())
                 .filter(AuditRecorder::isRecorded)
                 .toList();
         routes.forEach(AuditTest::plantEverywhere);

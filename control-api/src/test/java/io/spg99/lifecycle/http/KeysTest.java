@@ -52,7 +52,7 @@ class KeysTest {
 
     /** But for the one that lets a key be used in a browser, which gives it no more than it has. */
     private static List<Route> routes() {
-        return API.wiring(SERVICES).describedRoutes().stream()
+        return API.describedRoutes(SERVICES).stream()
                 .filter(route -> route.access() != Route.Access.OPEN)
                 .filter(route -> !route.pattern().endsWith("/login-link"))
                 .toList();

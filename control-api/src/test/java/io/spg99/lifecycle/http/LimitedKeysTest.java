@@ -73,7 +73,7 @@ class LimitedKeysTest {
     private static Set<String> difference(String more, String less) {
         ApiKey stronger = stored(more);
         ApiKey weaker = stored(less);
-        return API.wiring(SERVICES).describedRoutes().stream()
+        return API.describedRoutes(SERVICES).stream()
                 .filter(route -> admits(route, stronger) && !admits(route, weaker))
                 .map(route -> route.method().value() + " "
                         + route.pattern().replace("/v2/tenants/{tenant}/dbs/{database}/", ""))

@@ -124,7 +124,7 @@ class LoadFieldsTest {
                 .toList();
         assertEquals(
                 rows.size(),
-                API.wiring(SERVICES).liveViews().of(rows).toCompletableFuture().join().stream()
+                API.liveViews(SERVICES).of(rows).toCompletableFuture().join().stream()
                         .filter(database -> database.load().isPresent())
                         .count());
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Who may create, list and revoke which logins that end. */
+/** Who may create, list and revoke which temporary logins. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LoginRoutesTest {
 

@@ -82,9 +82,7 @@ class MigrationPointTest {
     private static void assertRefused(Caller caller, NewDatabase.Contents contents) {
         Config config = ConfigFactory.parseString("spg99.lifecycle.request-timeout = 1ms")
                 .withFallback(API.kit().system().settings().config());
-        DatabaseOperations impatient = new ApiWiring(
-                        API.kit().system(), ApiSettings.from(config, "127.0.0.1", 0), SERVICES)
-                .operations("test");
+        DatabaseOperations impatient = API.operations(SERVICES, ApiSettings.from(config, "127.0.0.1", 0));
         NewDatabase request = new NewDatabase(new Target("acme", "copy"), Map.of(), Optional.empty(), contents, false);
 
         Refused refused =

@@ -14,6 +14,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.jspecify.annotations.Nullable;
@@ -63,12 +64,23 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
 
     /** Returns the operations as another control node has them. */
     DatabaseOperations operations(ControlApi services) {
-        return wiring(services).operations("test");
+        return operations(services, SETTINGS);
     }
 
-    /** Returns the parts of the API as another control node has them. */
-    ApiWiring wiring(ControlApi services) {
-        return new ApiWiring(kit.system(), SETTINGS, services);
+    DatabaseOperations operations(ControlApi services, ApiSettings settings) {
+        return new ApiWiring(kit.system(), settings, services).operations("test");
+    }
+
+    List<Route> describedRoutes(ControlApi services) {
+        return new ApiWiring(kit.system(), SETTINGS, services).describedRoutes();
+    }
+
+    List<Route> consoleRoutes(ControlApi services) {
+        return new ApiWiring(kit.system(), SETTINGS, services).consoleRoutes();
+    }
+
+    LiveViews liveViews(ControlApi services) {
+        return new ApiWiring(kit.system(), SETTINGS, services).liveViews();
     }
 
     /** The same API with another key. */

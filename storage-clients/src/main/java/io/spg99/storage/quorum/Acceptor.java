@@ -57,16 +57,7 @@ final class Acceptor {
     /** Its last report while it follows the writer. */
     private @Nullable Position position;
 
-    // These fields belong to the request in progress.
-
-    /** It has answered Create or Delete. */
-    private boolean answered;
-
-    /** Its last error, which becomes part of the reason if the request fails. */
-    private @Nullable String trouble;
-
-    /** A message to it or from it was too large during this request. */
-    private boolean tooLarge;
+    private RequestOutcome outcome = new RequestOutcome();
 
     Acceptor(SafekeeperId seat) {
         this.seat = seat;
@@ -75,9 +66,7 @@ final class Acceptor {
     // ---- changes
 
     void beginRequest() {
-        answered = false;
-        trouble = null;
-        tooLarge = false;
+        outcome = new RequestOutcome();
     }
 
     void beginBallot() {
@@ -94,7 +83,7 @@ final class Acceptor {
 
     /** Forgets the replies of a store that was replaced, apart from those that {@link #withdraw} forgets. */
     void forgetStore() {
-        answered = false;
+        outcome.forgetAnswer();
         onceEstablished = false;
         lost = false;
         confirmed = false;
@@ -113,10 +102,6 @@ final class Acceptor {
         holdsPromise = false;
         established = false;
         position = null;
-    }
-
-    void onAnswered() {
-        answered = true;
     }
 
     void onPromised(Promised reply) {
@@ -169,14 +154,6 @@ final class Acceptor {
 
     void setStrandedAt(@Nullable Lsn end) {
         strandedAt = end;
-    }
-
-    void onTooLarge() {
-        tooLarge = true;
-    }
-
-    void setTrouble(String error) {
-        trouble = error;
     }
 
     // ---- queries
@@ -247,16 +224,7 @@ final class Acceptor {
         return position;
     }
 
-    boolean hasAnswered() {
-        return answered;
-    }
-
-    @Nullable
-    String trouble() {
-        return trouble;
-    }
-
-    boolean wasTooLarge() {
-        return tooLarge;
+    RequestOutcome outcome() {
+        return outcome;
     }
 }

@@ -10,7 +10,7 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 record CreatePhase(Proposer proposer, AcceptorRequests requests) {
 
     void ask(Link link) {
-        if (!link.acceptor().hasAnswered()) {
+        if (!link.acceptor().outcome().hasAnswered()) {
             requests.create(link);
         }
     }
@@ -19,11 +19,11 @@ record CreatePhase(Proposer proposer, AcceptorRequests requests) {
         if (proposer.phase() != Phase.CREATING) {
             return;
         }
-        acceptor.onAnswered();
-        if (proposer.acceptors.count(Acceptor::hasAnswered) == SafekeeperId.QUORUM) {
+        acceptor.outcome().onAnswered();
+        if (proposer.acceptors.count(each -> each.outcome().hasAnswered()) == SafekeeperId.QUORUM) {
             proposer.answer(new QuorumReply.Created());
         }
-        if (proposer.acceptors.all(Acceptor::hasAnswered)) {
+        if (proposer.acceptors.all(each -> each.outcome().hasAnswered())) {
             proposer.becomeIdle();
         }
     }

@@ -6,7 +6,7 @@ import io.spg99.storage.quorum.AcceptorRequests.Link;
 record DeletePhase(Proposer proposer, AcceptorRequests requests) {
 
     void ask(Link link) {
-        if (!link.acceptor().hasAnswered()) {
+        if (!link.acceptor().outcome().hasAnswered()) {
             requests.delete(link);
         }
     }
@@ -15,8 +15,8 @@ record DeletePhase(Proposer proposer, AcceptorRequests requests) {
         if (proposer.phase() != Phase.DELETING) {
             return;
         }
-        acceptor.onAnswered();
-        if (proposer.acceptors.all(Acceptor::hasAnswered)) {
+        acceptor.outcome().onAnswered();
+        if (proposer.acceptors.all(each -> each.outcome().hasAnswered())) {
             proposer.answer(new QuorumReply.Deleted());
             proposer.becomeIdle();
         }

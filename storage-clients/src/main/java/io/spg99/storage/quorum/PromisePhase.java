@@ -147,7 +147,7 @@ final class PromisePhase {
     }
 
     void onUnknownTimeline(Acceptor acceptor) {
-        acceptor.setTrouble("does not know the timeline");
+        acceptor.outcome().setTrouble("does not know the timeline");
         if (hasBallot() && proposer.phase() != Phase.RELEASED) {
             onDiskLost(acceptor, "does not know the timeline");
         }

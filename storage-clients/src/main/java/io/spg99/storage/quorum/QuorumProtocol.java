@@ -186,7 +186,7 @@ public final class QuorumProtocol {
         List<String> parts = new ArrayList<>();
         Set<SafekeeperId> reachable = safekeepers.reachable().keySet();
         for (SafekeeperId seat : SafekeeperId.ALL) {
-            String trouble = acceptors.get(seat).trouble();
+            String trouble = acceptors.get(seat).outcome().trouble();
             if (!reachable.contains(seat)) {
                 parts.add(seat + " cannot be reached");
             } else if (trouble != null) {
@@ -243,19 +243,19 @@ public final class QuorumProtocol {
     /** The other two Safekeepers may have shorter answers, so one failure does not end the request. */
     private void onTooLarge(SafekeeperReply.Failed failed) {
         Acceptor acceptor = acceptors.get(failed.safekeeper().seat());
-        acceptor.setTrouble(failed.reason());
-        acceptor.onTooLarge();
-        if (proposer.owesAnswer() && acceptors.quorum(Acceptor::wasTooLarge)) {
+        acceptor.outcome().setTrouble(failed.reason());
+        acceptor.outcome().onTooLarge();
+        if (proposer.owesAnswer() && acceptors.quorum(each -> each.outcome().wasTooLarge())) {
             proposer.answer(new QuorumReply.Unavailable(failed.reason(), true));
             onDeadline();
         }
     }
 
     private void onFailed(Acceptor acceptor, String reason) {
-        if (!reason.equals(acceptor.trouble())) {
+        if (!reason.equals(acceptor.outcome().trouble())) {
             proposer.log().warn("timeline={} safekeeper={} failed: {}", proposer.timeline, acceptor.seat(), reason);
         }
-        acceptor.setTrouble(reason);
+        acceptor.outcome().setTrouble(reason);
         acceptor.forgetPosition();
         if (proposer.phase() == Phase.FOLLOWING) {
             acceptor.clearEstablished();

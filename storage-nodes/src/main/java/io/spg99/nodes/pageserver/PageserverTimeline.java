@@ -12,11 +12,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -28,25 +24,21 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Decides when one timeline gets its next snapshot. Child of {@link Pageserver}, which ends it; gives up nothing when it is
- * lost, as the next Advance tells everything again.
+ * Makes the snapshots of one timeline, at the times that its {@link SnapshotSchedule} gives. It is a child of
+ * {@link Pageserver}, which stops it. Its loss does no harm, because the next Advance tells everything again.
  *
  * <pre>
- * state     on                                    does, then
- * resting   Advance, over                         waits a little: a start may be going on there   -> due
- *           Advance, a checkpoint after the gap   does not wait                                   -> due
- *           Advance, the same as before           waits a little; names the newest snapshot       -> due
- *           Advance, less than that               waits for the snapshot's age                    -> due
- *           Forget                                answers, stops
- * due       the time has come                     a worker makes the snapshot                     -> working
- * working   Advance                               is remembered
- *           done                                  tells who asked; looks at what was remembered   -> resting
- *           failed                                tries again after a while                       -> due
- *           Forget                                interrupts the worker; answers when it has ended
+ * state     on                  does, then
+ * resting   Advance             tells the schedule; names the newest snapshot to a new asker
+ *           the time has come   a worker makes the snapshot                                   -> working
+ *           Forget              answers, stops
+ * working   Advance             tells the schedule
+ *           done                tells the askers; plans the next snapshot                     -> resting
+ *           failed              plans another attempt                                         -> resting
+ *           Forget              interrupts the worker; answers when it has ended
  * </pre>
  *
- * {@link SnapshotSpacing} gives the gap, and the writer makes its checkpoint there. A writer that follows no
- * {@link SnapshotPlan} has the least gap. The times of the snapshots give the timeline's {@link ReplayCost}.
+ * The times of the snapshots give the timeline's {@link ReplayCost}.
  *
  * <p>In any state, the Advance of a running writer gets Progress, unless the last worker has failed or the present one
  * stands still.
@@ -72,7 +64,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         INSTANCE
     }
 
-    /** What was replaced is old. */
+    /** What a snapshot has replaced is old enough to be deleted. */
     private enum Old implements Message {
         INSTANCE
     }
@@ -82,21 +74,15 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** A snapshot of the WAL between two positions, which is in the queue or is being made. */
     private record Working(RedoRun<SnapshotMaker.Result> run, RedoPool.Watch watch, Lsn from, Lsn upTo) {}
 
-    /** @param more will be old later */
+    /** @param more whether more will be old enough later */
     private record Collected(boolean more) implements Message {}
 
     private record NotCollected(String reason) implements Message {}
 
     private record Failed(String reason) implements Message {}
 
-    /** Who is told of snapshots; a database has one actor, and another after it has moved. */
-    private static final int MOST_ASKERS = 4;
-
     /** A writer that has had no snapshot for this long may have begun other work. */
     private static final Duration COST_LIFETIME = Duration.ofMinutes(2);
-
-    /** A writer has this long to make the checkpoint of a plan and to report it. */
-    private static final Duration CHECKPOINT_TIME = Duration.ofSeconds(5);
 
     private static final Duration SEAL_CHECK = Duration.ofSeconds(1);
 
@@ -114,45 +100,11 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private final TimerScheduler<Message> timers;
     private final ActorRef<PageserverCommand> parent;
     private final WaitingSeals seals = new WaitingSeals();
+    private final SnapshotAskers askers = new SnapshotAskers();
+    private final SnapshotSchedule schedule;
+    private final SnapshotCollection<Message> collection;
+
     private long commands;
-
-    /** What was told last. */
-    private Optional<PageserverCommand.Advance> latest = Optional.empty();
-
-    private final Set<ActorRef<PageserverReply>> askers = new HashSet<>();
-
-    /** Up to where snapshots were made or tried in vain for want of a checkpoint; zero before the first. */
-    private Lsn triedUpTo = Lsn.ZERO;
-
-    /** Stands in for {@link #triedUpTo} while that is zero, as after a restart of the Pageserver during a load. */
-    private Lsn firstTold = Lsn.ZERO;
-
-    private ReportedCheckpoints checkpoints = ReportedCheckpoints.NONE;
-
-    /** The bytes of WAL that pay for the next snapshot. */
-    private long gap;
-
-    /** Something other than the amount of WAL has made the next snapshot due, so somebody may be waiting for it. */
-    private boolean required;
-
-    /** The newest snapshot known of. */
-    private Optional<PageserverReply.Snapshot> snapshot = Optional.empty();
-
-    /** When WAL came after {@link #triedUpTo}. */
-    private Instant since;
-
-    /** The position told last was told twice: commits or a full cache wait for a snapshot. */
-    private boolean awaited;
-
-    /** When the timer comes, if there is one. */
-    private Instant due = Instant.EPOCH;
-
-    /** Starts postpone the next snapshot until then at most. Otherwise each of a series would replay all the earlier ones. */
-    private Optional<Instant> postponedUntil = Optional.empty();
-
-    /** Work that failed is not tried again before. */
-    private Instant pause = Instant.EPOCH;
-
     private Optional<Working> working = Optional.empty();
 
     private ReplayCost replayCost = ReplayCost.ASSUMED;
@@ -163,7 +115,6 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** The last worker has failed, so a running one is no sign of progress. */
     private boolean failing;
 
-    private Optional<RedoRun<Boolean>> collecting = Optional.empty();
     private Optional<ActorRef<PageserverReply>> forgetting = Optional.empty();
 
     static Behavior<Message> create(
@@ -195,8 +146,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         this.maker = maker;
         this.workers = workers;
         this.clock = clock;
-        this.since = clock.instant();
-        this.gap = settings.walForSnapshot();
+        this.schedule = new SnapshotSchedule(settings, clock.instant());
+        this.collection = new SnapshotCollection<>(() -> maker.collect(timeline), workers.forLong(), timers, Old.INSTANCE, settings.retention().plus(settings.delay()));
     }
 
     @Override
@@ -234,42 +185,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (forgetting.isPresent()) {
             return this;
         }
-        if (latest.isEmpty()) {
-            firstTold = advance.end();
-        }
-        if (askers.size() == MOST_ASKERS) {
-            askers.clear();
-        }
-        awaited = latest.filter(known -> known.end().equals(advance.end()) && !known.booting() && !advance.booting())
-                .filter(known -> !bringsCheckpoint(advance, known))
-                .isPresent();
-        if (askers.add(advance.replyTo()) || awaited) {
-            // The database may have missed the answer.
-            snapshot.ifPresent(known -> advance.replyTo().tell(known));
-        }
-        boolean anew =
-                latest.filter(known -> known.booting() != advance.booting()).isPresent();
-        // Positions only grow; one that comes late says nothing new.
-        if (latest.filter(known -> known.end().isAfter(advance.end())).isEmpty()) {
-            if (latest.filter(known -> known.end().isAfter(triedUpTo)).isEmpty()) {
-                since = clock.instant();
-            }
-            latest = Optional.of(advance);
-            checkpoints = advance.checkpoint()
-                    .map(last -> checkpoints.after(last, advance.end()))
-                    .orElse(ReportedCheckpoints.NONE);
-        }
-        plan(anew);
+        askers.add(advance.replyTo(), schedule.isRequest(advance));
+        schedule.onAdvance(advance, clock.instant()).ifPresent(this::setTimer);
         if (!advance.over() && !advance.booting() && isAdvancing()) {
             reportProgress();
         }
         return this;
-    }
-
-    /** The database repeats a position to report a new checkpoint before it. Any other repetition is a request. */
-    private static boolean bringsCheckpoint(PageserverCommand.Advance advance, PageserverCommand.Advance known) {
-        Optional<Lsn> usable = advance.checkpoint().filter(last -> last.isBefore(advance.end()));
-        return usable.isPresent() && !usable.equals(known.checkpoint());
     }
 
     private Behavior<Message> onCatchUp(Pageserver.CatchUp seal) {
@@ -281,8 +202,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Behavior<Message> serveSeals(boolean late) {
         working.map(Working::upTo).ifPresent(seals::releasePassed);
         Optional<RedoJob> job =
-                seals.next(replayCost, latest.map(this::snapshotEnd).orElse(Lsn.ZERO), triedUpTo);
-        boolean canAdvance = latest.isPresent()
+                seals.next(replayCost, schedule.snapshotEnd(), schedule.triedUpTo());
+        boolean canAdvance = schedule.latest().isPresent()
                 && forgetting.isEmpty()
                 && isAdvancing()
                 && working.map(work -> !late || work.watch().hasBegun()).orElseGet(workers.forLong()::hasIdleWorker);
@@ -291,7 +212,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             return this;
         }
         if (working.isEmpty()) {
-            start(job.get().with(latest.orElseThrow().over()), workers.forLong());
+            start(job.get().with(schedule.hasWriterEnded()), workers.forLong());
         }
         timers.startSingleTimer(CheckSeals.INSTANCE, CheckSeals.INSTANCE, SEAL_CHECK);
         return this;
@@ -307,79 +228,31 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                         work.upTo().minus(work.from()), work.watch().worked()))
                 .orElse(replayCost);
         ReplayCost told = clock.instant().isBefore(costCurrentUntil) ? cost : cost.outdated();
-        SnapshotPlan plan = new SnapshotPlan(currentGap(), gap > settings.walForSnapshot(), working.isPresent());
-        latest.ifPresent(advance -> advance.replyTo()
+        SnapshotPlan plan = schedule.planForWriter(clock.instant());
+        schedule.latest().ifPresent(advance -> advance.replyTo()
                 .tell(new PageserverReply.Progress(
                         timeline, told, advance.checkpoint().map(named -> plan))));
     }
 
-    private long currentGap() {
-        return clock.instant().isBefore(since.plus(SnapshotSpacing.LONGEST_WAIT)) ? gap : settings.walForSnapshot();
-    }
-
-    /** Returns whether a checkpoint that no worker has seen lies beyond the gap, and two Safekeepers have it. */
-    private boolean endsGap(PageserverCommand.Advance advance) {
-        Lsn least = Lsn.max(triedUpTo, snapshotEnd(advance).plus(currentGap()));
-        return !checkpoints.usable().isBefore(least);
-    }
-
-    /**
-     * Sets the time for the next snapshot, if there is anything to be made one of.
-     *
-     * @param anew even if it was set already: a start has begun, or is over
-     */
-    private void plan(boolean anew) {
-        if (latest.isEmpty() || !latest.get().end().isAfter(triedUpTo)) {
-            return;
-        }
-        PageserverCommand.Advance next = latest.get();
-        required |= next.over() || awaited || anew;
-        if (working.isPresent()) {
-            return;
-        }
-        boolean much =
-                next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
-        boolean enough = next.checkpoint().isPresent() ? endsGap(next) : much;
-        Duration age = much ? SnapshotSpacing.LONGEST_WAIT.plus(CHECKPOINT_TIME) : settings.mostAge();
-        Instant now = clock.instant();
-        boolean soon = required || enough;
-        // A writer that goes on writing is not starting, and a delay would only lengthen its recovery.
-        Duration delay = enough && !next.over() && !anew ? Duration.ZERO : settings.delay();
-        Instant wanted = next.booting()
-                ? now.plus(settings.bootLimit())
-                : soon ? now.plus(delay) : since.plus(Collections.min(List.of(age, settings.mostAge())));
-        if (anew && postponedUntil.isEmpty()) {
-            postponedUntil = Optional.of(now.plus(settings.bootLimit()));
-        }
-        schedule(postponedUntil.filter(wanted::isAfter).orElse(wanted), anew);
-    }
-
-    /** Not later than it was set already, unless it is set anew: a busy writer is told of every second. */
-    private void schedule(Instant wanted, boolean anew) {
-        Instant time = wanted.isBefore(pause) ? pause : wanted;
-        if (anew || !timers.isTimerActive(Due.INSTANCE) || time.isBefore(due)) {
-            due = time;
-            Duration wait = Duration.between(clock.instant(), time);
-            timers.startSingleTimer(Due.INSTANCE, Due.INSTANCE, wait.isNegative() ? Duration.ZERO : wait);
-        }
+    private void setTimer(Instant time) {
+        Duration wait = Duration.between(clock.instant(), time);
+        timers.startSingleTimer(Due.INSTANCE, Due.INSTANCE, wait.isNegative() ? Duration.ZERO : wait);
     }
 
     private Behavior<Message> onDue() {
-        if (working.isPresent() || latest.isEmpty() || forgetting.isPresent()) {
+        if (working.isPresent() || schedule.latest().isEmpty() || forgetting.isPresent()) {
             return this;
         }
-        PageserverCommand.Advance next = latest.get();
-        RedoJob job = new RedoJob(
-                next.base(), next.image(), next.history(), next.end(), next.sources(), !required, next.over());
-        long wal = job.end().minus(Lsn.min(job.end(), snapshotEnd(next)));
-        start(job, workers.forReplay(replayCost.secondsForWal(wal), !next.over() && wal >= settings.walForSnapshot()));
+        RedoJob job = schedule.job();
+        long wal = job.end().minus(Lsn.min(job.end(), schedule.snapshotEnd()));
+        start(job, workers.forReplay(replayCost.secondsForWal(wal), !job.ended() && wal >= settings.walForSnapshot()));
         return this;
     }
 
     private void start(RedoJob job, RedoPool pool) {
         timers.cancel(Due.INSTANCE);
-        postponedUntil = Optional.empty();
-        Lsn from = Lsn.min(job.end(), snapshotEnd(latest.orElseThrow()));
+        schedule.onStarted();
+        Lsn from = Lsn.min(job.end(), schedule.snapshotEnd());
         RedoPool.Watch watch =
                 pool.watch(() -> new RedoProgress.Server(maker.serverCpu(timeline), maker.fetchedBlocks(timeline)));
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> watch.call(() -> maker.advance(job)));
@@ -393,35 +266,25 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private Requester requester() {
-        return new Requester(latest.map(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
-    }
-
-    /** The database knows the snapshots from before this actor's start, and those of other Pageservers. */
-    private Lsn snapshotEnd(PageserverCommand.Advance advance) {
-        return Lsn.max(snapshot.map(PageserverReply.Snapshot::end).orElse(Lsn.ZERO), advance.snapshot());
+        return new Requester(schedule.latest().map(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
     }
 
     private Behavior<Message> onOld() {
-        if (collecting.isPresent() || forgetting.isPresent()) {
+        if (collection.isRunning() || forgetting.isPresent()) {
             return this;
         }
-        RedoRun<Boolean> run = new RedoRun<>(() -> maker.collect(timeline));
-        collecting = Optional.of(run);
-        workers.forLong().execute(requester(), run);
-        getContext()
-                .pipeToSelf(
-                        run.result(),
+        getContext().pipeToSelf(collection.start(requester()),
                         (more, failure) -> failure == null ? new Collected(more) : new NotCollected(describe(failure)));
         return this;
     }
 
     private Behavior<Message> onCollected(boolean more) {
-        collecting = Optional.empty();
+        collection.onEnded();
         if (forgetting.isPresent()) {
             return forget();
         }
         if (more) {
-            collectLater();
+            collection.plan();
         } else if (isUnused()) {
             parent.tell(new Pageserver.Unused(timeline, getContext().getSelf(), commands));
         }
@@ -429,10 +292,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private boolean isUnused() {
-        return latest.filter(PageserverCommand.Advance::over).isPresent()
-                && working.isEmpty()
-                && !timers.isTimerActive(Due.INSTANCE)
-                && !timers.isTimerActive(Old.INSTANCE);
+        return schedule.hasWriterEnded() && schedule.isResting() && !collection.isPlanned();
     }
 
     private Behavior<Message> onNotCollected(NotCollected failed) {
@@ -443,13 +303,6 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                         timeline,
                         failed.reason());
         return onCollected(true);
-    }
-
-    private void collectLater() {
-        if (!timers.isTimerActive(Old.INSTANCE)) {
-            timers.startSingleTimer(
-                    Old.INSTANCE, Old.INSTANCE, settings.retention().plus(settings.delay()));
-        }
     }
 
     private static String describe(Throwable failure) {
@@ -467,8 +320,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             replayCost = replayCost.after(
                     Math.max(replayed, fetched / FETCHED_PER_REPLAYED),
                     work.watch().worked());
-            boolean ended = latest.filter(PageserverCommand.Advance::over).isPresent();
-            costCurrentUntil = ended ? Instant.EPOCH : clock.instant().plus(COST_LIFETIME);
+            costCurrentUntil = schedule.hasWriterEnded() ? Instant.EPOCH : clock.instant().plus(COST_LIFETIME);
         }
         failing = false;
         working = Optional.empty();
@@ -476,11 +328,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                 .cost()
                 .map(cost -> settings.spacing().gap(cost, replayCost))
                 .orElse(settings.walForSnapshot());
-        // The gap falls in steps, because a snapshot that a seal has cut short says little about the writer's work.
-        gap = Math.max(measured, gap / 2);
-        triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
-        since = clock.instant();
-        required = false;
+        Lsn newestEnd = done.result().newest().map(Manifest::end).orElse(Lsn.ZERO);
+        schedule.onDone(done.triedUpTo(), newestEnd, measured, clock.instant());
         if (forgetting.isPresent()) {
             return forget();
         }
@@ -489,7 +338,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             reportProgress();
         }
         serveSeals(false);
-        plan(false);
+        schedule.planNext(clock.instant()).ifPresent(this::setTimer);
         return this;
     }
 
@@ -501,12 +350,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                 result.storedBytes(),
                 result.liveBytes(),
                 newest.sharedBytes());
-        boolean old = snapshot.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
-                .isPresent();
-        if (!old) {
-            snapshot = Optional.of(next);
-            askers.forEach(asker -> asker.tell(next));
-            collectLater();
+        if (askers.announce(next)) {
+            collection.plan();
         }
     }
 
@@ -524,8 +369,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                         timeline,
                         settings.retryAfter(),
                         failed.reason());
-        pause = clock.instant().plus(settings.retryAfter());
-        schedule(pause, true);
+        setTimer(schedule.onFailed(clock.instant()));
         return this;
     }
 
@@ -534,12 +378,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         timers.cancelAll();
         seals.releaseAll();
         working.map(Working::run).ifPresent(RedoRun::cancel);
-        collecting.ifPresent(RedoRun::cancel);
+        collection.interrupt();
         return forget();
     }
 
     private Behavior<Message> forget() {
-        if (working.isPresent() || collecting.isPresent()) {
+        if (working.isPresent() || collection.isRunning()) {
             return this;
         }
         workers.forShort().execute(requester(), () -> maker.forget(timeline));
@@ -549,7 +393,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private Behavior<Message> onPostStop() {
         working.map(Working::run).ifPresent(RedoRun::cancel);
-        collecting.ifPresent(RedoRun::cancel);
+        collection.interrupt();
         return this;
     }
 }

@@ -206,10 +206,10 @@ public final class RedoWorker implements SnapshotMaker {
             WalSupplier wal = new WalSegmentFiles(fetched, job.history(), before.segmentSize()).written();
             uploader.archive(job.base(), job.history(), before.walStart(), job.end(), wal);
             long archived = uploader.takeGrowth(job.base().timeline());
-            if (!commits.walker().checkpointEnd().isAfter(before.end())) {
+            if (!commits.walker().checkpoints().lastEnd().isAfter(before.end())) {
                 return new Advanced(newest, archived);
             }
-            Lsn end = commits.walker().checkpointEnd();
+            Lsn end = commits.walker().checkpoints().lastEnd();
             long walBytes = end.minus(before.end());
             Optional<Map<RelationFile, BitSet>> blocks = walBytes > RecoveryReadAhead.LITTLE_WAL
                     ? Optional.of(changedBlocks(job, before, fetched, end))
@@ -265,15 +265,15 @@ public final class RedoWorker implements SnapshotMaker {
     private SnapshotBuilder.Target redo(
             RedoJob job, Manifest before, Replay replay, WalRecordWalker records, Path fetched, boolean patches)
             throws IOException {
-        Lsn end = records.checkpointEnd();
+        Lsn end = records.checkpoints().lastEnd();
         WalHistory history = replay.takeWal(fetched, job.history(), end).history();
-        run(job.base(), replay, records.checkpoint());
+        run(job.base(), replay, records.checkpoints().last());
         PgControl control = PgControl.read(replay.pgdata());
         if (!control.isShutDownInRecovery()
-                || !control.checkpoint().equals(records.checkpoint())
+                || !control.checkpoint().equals(records.checkpoints().last())
                 || control.systemIdentifier() != before.systemIdentifier()) {
             throw new IOException("redo did not end at its target: timeline="
-                    + job.base().timeline() + " target=" + records.checkpoint() + " actual=" + control.checkpoint());
+                    + job.base().timeline() + " target=" + records.checkpoints().last() + " actual=" + control.checkpoint());
         }
         // A repair relies on the same WAL giving the same layers.
         control.writeReproducibly(replay.pgdata(), PgControl.read(images.files(job.image())));

@@ -12,22 +12,17 @@ import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.thread.Delay;
 import io.spg99.storage.thread.Threads;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -36,10 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * Every decision of {@link SafekeeperTimeline}, apart from the actor, so that a simulation can run it: one timeline on one
- * Safekeeper, which takes its commands strictly in order and answers what the log has made durable. For one thread, which
- * it may block for the length of a sync. Fetching from a peer and following a writer have threads of their own, so that a
- * promise never waits for them.
+ * Makes every decision of a {@link SafekeeperTimeline}, apart from the actor, so that a simulation can run it. It takes
+ * the commands for one timeline strictly in order, and answers what the log has made durable. One thread calls it, which
+ * it may block for the length of a sync. {@link PeerFetch} and {@link WriterFollower} have threads of their own, so that
+ * a promise never waits for them.
  *
  * <pre>
  * unknown   Create, Restore   -> open;  everything else is answered UnknownTimeline
@@ -50,7 +45,7 @@ import org.slf4j.event.Level;
  * failed    everything        answered Failed, until opened anew after a while (W7)
  * </pre>
  */
-public final class TimelineProtocol implements WalReceiver.Listener {
+public final class TimelineProtocol {
 
     public sealed interface Message {}
 
@@ -62,7 +57,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         INSTANCE
     }
 
-    private enum Tick implements Message {
+    enum Tick implements Message {
         /** Something moved since the last report. */
         PROGRESS,
         REPORT,
@@ -73,21 +68,18 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         FORGET
     }
 
-    private record Fetched(Establishing job, @Nullable Throwable trouble) implements Message {}
+    record Fetched(PeerFetch.Job job, @Nullable Throwable trouble) implements Message {}
 
-    private record StreamChanged(WalReceiver receiver, boolean up) implements Message {}
+    record StreamChanged(WalReceiver receiver, boolean up) implements Message {}
 
-    private record Stranded(WalReceiver receiver, Lsn at) implements Message {}
+    record Stranded(WalReceiver receiver, Lsn at) implements Message {}
 
-    private record ReceiverFailed(WalReceiver receiver, LogFailedException reason) implements Message {}
-
-    /** A fetch in progress, and the senders that wait for it. */
-    private record Establishing(int generation, Lsn end, WalFetch fetch, List<ActorRef<SafekeeperReply>> askers) {}
+    record ReceiverFailed(WalReceiver receiver, LogFailedException reason) implements Message {}
 
     /** The timeline's disk. */
     public interface Disks {
 
-        /** Null if the timeline was never begun here. */
+        /** Returns null if the timeline was never begun here. */
         @Nullable
         WalDisk existing() throws IOException;
 
@@ -97,15 +89,15 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     }
 
     /**
-     * The world around it.
+     * What the protocol uses of its Safekeeper, or of the simulation.
      *
-     * @param id     of the store, which answers come from
-     * @param stores who has the seats, as far as is known here
-     * @param source where the WAL is served
-     * @param served what the WAL server finds; entered and removed here
+     * @param id     the ID of the store, which every answer names
+     * @param stores returns the stores that hold the seats, as far as this one knows
+     * @param source returns the address at which this Safekeeper serves WAL
+     * @param served the WAL server's timelines, in which the protocol enters its own
      * @param maxWal bytes of WAL at which no more is taken from a writer, see {@link TimelineLog#isFull}
-     * @param self   leads to {@link #onMessage}; told from other threads
-     * @param log    for the caller's thread only
+     * @param self   other threads send messages for {@link #onMessage} here
+     * @param log    returns a logger that only the caller's thread may use
      */
     public record World(
             SafekeeperId id,
@@ -123,12 +115,6 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             SafekeeperGroup group,
             LineageCuts cuts) {}
 
-    /** The time between two position reports. The writer gets positions at once, on its own connection. */
-    private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);
-
-    /** Delays the next report while read replicas wait for it. The actors' timers are too coarse for that. */
-    private static final Delay REPORT_FOR_REPLICAS = Delay.ofMillis(10).on(Runnable::run);
-
     /** A disk that failed is not tried again at once. */
     private static final Duration REOPEN_AFTER = Duration.ofSeconds(2);
 
@@ -137,15 +123,12 @@ public final class TimelineProtocol implements WalReceiver.Listener {
 
     private static final Duration FORGET_AFTER = Duration.ofMinutes(1);
 
-    private static final int MOST_ASKERS = 16;
-
     private final TimelineId timeline;
     private final World world;
     private final SafekeeperId id;
     private final TimerScheduler<Message> timers;
-
-    /** For other threads. */
-    private final ActorRef<Message> self;
+    private final PeerFetch fetch;
+    private final WriterFollower follower;
 
     /** Null while the timeline is unknown here or failed. */
     private @Nullable TimelineLog log;
@@ -155,21 +138,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     /** Why the disk cannot be used; null while it can. */
     private @Nullable String failure;
 
-    private @Nullable Establishing establishing;
-    private @Nullable WalReceiver receiver;
-    private boolean following;
-
-    /** Whether read replicas follow the timeline, as the last quorum position said. */
-    private boolean hasReplicas;
-
-    /** Receives positions while attached. */
-    private @Nullable ActorRef<SafekeeperReply> follower;
-
     /** The last owner that was promised a generation in this run; null before. */
     private @Nullable ActorRef<SafekeeperReply> promisee;
-
-    /** A PROGRESS was sent, and the REPORT after it did not come yet. */
-    private final AtomicBoolean progressTold = new AtomicBoolean();
 
     /** The quorum position at which an earlier instance closed the timeline. It applies only to the first opening. */
     private Lsn closedAtQuorum;
@@ -187,7 +157,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         this.world = world;
         this.id = world.id();
         this.timers = world.timers();
-        this.self = world.self();
+        this.fetch = new PeerFetch(timeline, world);
+        this.follower = new WriterFollower(timeline, world, this::changed);
         open();
         closedAtQuorum = Lsn.ZERO;
     }
@@ -202,7 +173,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             case CheckUse check -> {}
             case Fetched fetched -> onFetched(fetched);
             case StreamChanged changed -> onStreamChanged(changed);
-            case Stranded stranded -> onStranded(stranded);
+            case Stranded stranded -> follower.onStranded(stranded.receiver(), stranded.at());
             case ReceiverFailed failed -> onReceiverFailed(failed);
         }
         return true;
@@ -222,8 +193,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     boolean isIdle() {
         return served != null
                 && !served.hasStreams()
-                && receiver == null
-                && establishing == null
+                && !follower.isAttached()
+                && !fetch.isRunning()
                 && !timers.isTimerActive(Tick.TIDY);
     }
 
@@ -248,7 +219,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private void noteUse() {
         ServedTimeline serving = served;
         if (serving != null) {
-            serving.used(world.threads().nanoTime(), receiver != null, following);
+            serving.used(world.threads().nanoTime(), follower.isAttached(), follower.isStreaming());
         }
     }
 
@@ -270,8 +241,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
 
     private boolean onTick(Tick tick) {
         switch (tick) {
-            case PROGRESS -> onProgress();
-            case REPORT -> onReport();
+            case PROGRESS -> follower.onProgress();
+            case REPORT -> follower.onReport();
             case REOPEN -> open();
             case TIDY -> onTidy();
             case FORGET -> {
@@ -281,7 +252,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         return true;
     }
 
-    /** However often generations follow one another: the time is not put off. */
+    /** Plans to free space. Generations that follow one another quickly do not put that off. */
     private void tidySoon() {
         if (!timers.isTimerActive(Tick.TIDY)) {
             timers.startSingleTimer(Tick.TIDY, TIDY_AFTER);
@@ -293,12 +264,12 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         if (open == null) {
             return;
         }
-        if (establishing != null) {
+        if (fetch.isRunning()) {
             tidySoon();
             return;
         }
         try {
-            open.tidy(receiver == null);
+            open.tidy(!follower.isAttached());
         } catch (IOException e) {
             trouble(open.view().promised(), e);
         }
@@ -328,7 +299,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         world.served().put(timeline, next);
         tidySoon();
         TimelineLog.View view = opened.view();
-        // Thousands of others sleep.
+        // Thousands of timelines may sleep, so only one that had a writer is worth a line.
         logger().atLevel(opened.wasSearched() ? Level.INFO : Level.DEBUG)
                 .log(
                         "timeline={} safekeeper={} open: promised={} generation={} flushed={}",
@@ -344,8 +315,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         if (!reason.equals(failure)) {
             logger().error("timeline={} safekeeper={} failed and will be reopened later: {}", timeline, id, reason);
         }
-        stopReceiver();
-        stopFetch(new SafekeeperReply.Failed(id, timeline, reason));
+        follower.stop();
+        fetch.stop(new SafekeeperReply.Failed(id, timeline, reason));
         closeLog();
         failure = reason;
         timers.startSingleTimer(Tick.REOPEN, REOPEN_AFTER);
@@ -444,8 +415,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     }
 
     private void onDelete(SafekeeperCommand.Delete delete) {
-        stopReceiver();
-        stopFetch(new SafekeeperReply.UnknownTimeline(id, timeline));
+        follower.stop();
+        fetch.stop(new SafekeeperReply.UnknownTimeline(id, timeline));
         closeLog();
         try {
             world.disks().delete();
@@ -520,9 +491,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     /** Whatever follows or fetches for a lower generation ends before {@code generation} is promised (W2). */
     private void makeWay(TimelineLog open, int generation) {
         if (generation > open.view().promised()) {
-            stopReceiver();
-            int former = establishing == null ? 0 : establishing.generation();
-            stopFetch(new SafekeeperReply.Refused(id, timeline, former, generation, false));
+            follower.stop();
+            fetch.stop(new SafekeeperReply.Refused(id, timeline, fetch.generation(), generation, false));
         }
     }
 
@@ -532,16 +502,10 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         if (open == null) {
             return;
         }
-        Establishing job = establishing;
-        if (job != null
-                && job.generation() == establish.generation()
-                && job.end().equals(establish.end())) {
-            if (!job.askers().contains(asker) && job.askers().size() < MOST_ASKERS) {
-                job.askers().add(asker);
-            }
+        if (fetch.join(establish)) {
             return;
         }
-        stopFetch(new SafekeeperReply.Failed(id, timeline, "superseded by another request to establish a generation"));
+        fetch.stop(new SafekeeperReply.Failed(id, timeline, "superseded by another request to establish a generation"));
         try {
             Lsn from = open.establish(
                     establish.generation(),
@@ -555,14 +519,14 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 }
                 asker.tell(new SafekeeperReply.Established(id, timeline, establish.generation(), establish.end()));
             } else {
-                fetch(open, establish, from);
+                startFetch(open, establish, from);
             }
         } catch (IOException e) {
             asker.tell(trouble(establish.generation(), e));
         }
     }
 
-    private void fetch(TimelineLog open, SafekeeperCommand.Establish establish, Lsn from) {
+    private void startFetch(TimelineLog open, SafekeeperCommand.Establish establish, Lsn from) {
         logger().info(
                         "timeline={} safekeeper={} fetches {}..{} for generation={}",
                         timeline,
@@ -570,42 +534,16 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                         from,
                         establish.end(),
                         establish.generation());
-        WalFetch fetch =
-                new WalFetch(timeline, world.identity(), id.seat().value(), world.connector(), world.threads());
-        Establishing job = new Establishing(
-                establish.generation(), establish.end(), fetch, new ArrayList<>(List.of(establish.replyTo())));
-        establishing = job;
         // The time that began with the promise may be over, and no other promise may come for months.
         tidySoon();
-        WalHistory history = establish.history();
-        int generation = establish.generation();
-        world.threads().start("spg99-" + id + "-fetch-" + timeline, () -> {
-            Throwable trouble = null;
-            try {
-                fetch.fetch(
-                        establish.donors(),
-                        history,
-                        from,
-                        establish.end(),
-                        (at, bytes) -> open.appendCopy(generation, at, bytes));
-                open.flush();
-                open.established(generation, establish.end());
-                if (establish.unused()) {
-                    open.voteAsEstablished(generation);
-                }
-            } catch (IOException | RuntimeException e) {
-                trouble = e;
-            }
-            self.tell(new Fetched(job, trouble));
-        });
+        fetch.start(open, establish, from);
     }
 
     private void onFetched(Fetched fetched) {
-        Establishing job = fetched.job();
-        if (!job.equals(establishing)) {
+        PeerFetch.Job job = fetched.job();
+        if (!fetch.finish(job)) {
             return;
         }
-        establishing = null;
         Throwable trouble = fetched.trouble();
         SafekeeperReply reply;
         if (trouble == null) {
@@ -614,16 +552,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         } else {
             reply = trouble(job.generation(), trouble instanceof IOException io ? io : new IOException(trouble));
         }
-        job.askers().forEach(asker -> asker.tell(reply));
-    }
-
-    private void stopFetch(SafekeeperReply reply) {
-        Establishing job = establishing;
-        if (job != null) {
-            establishing = null;
-            job.fetch().cancel();
-            job.askers().forEach(asker -> asker.tell(reply));
-        }
+        job.answer(reply);
     }
 
     // Following a writer
@@ -636,7 +565,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
         if (!attach.isFor(id)) {
             // The sender does not know yet which directory holds the ID. The name in the reply tells it.
-            asker.tell(position(open));
+            asker.tell(follower.position(open));
             return;
         }
         int promised = open.view().promised();
@@ -649,38 +578,15 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                     new SafekeeperReply.Failed(id, timeline, "not established for generation " + attach.generation()));
             return;
         }
-        follower = asker;
-        WalReceiver running = receiver;
-        if (running == null
-                || running.generation() != attach.generation()
-                || !running.writer().equals(attach.writer())) {
-            stopReceiver();
-            follower = asker;
-            WalReceiver next = new WalReceiver(
-                    new WalReceiver.Self(id, attach.former(), world.identity(), world.group()),
-                    open,
-                    attach.generation(),
-                    attach.writer(),
-                    attach.donors(),
-                    this,
-                    world.connector(),
-                    world.threads(),
-                    world.maxWal());
-            receiver = next;
-            next.start();
-        } else {
-            running.donors(attach.donors());
-        }
-        report();
+        follower.attach(open, attach);
     }
 
     private void onDetach(SafekeeperCommand.Detach detach) {
-        WalReceiver running = receiver;
         detach.replyTo().tell(new SafekeeperReply.Detached(id, timeline, detach.generation()));
-        if (running == null || running.generation() != detach.generation()) {
+        if (!follower.isAttachedTo(detach.generation())) {
             return;
         }
-        stopReceiver();
+        follower.stop();
         TimelineLog open = log;
         if (open != null) {
             try {
@@ -693,81 +599,16 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
     }
 
-    private void stopReceiver() {
-        WalReceiver running = receiver;
-        receiver = null;
-        follower = null;
-        following = false;
-        timers.cancel(Tick.REPORT);
-        progressTold.set(false);
-        if (running != null) {
-            running.stop();
-        }
-    }
-
-    @Override
-    public void following(WalReceiver source, boolean up) {
-        self.tell(new StreamChanged(source, up));
-    }
-
-    @Override
-    public void progress(WalReceiver source) {
-        if (progressTold.compareAndSet(false, true)) {
-            self.tell(Tick.PROGRESS);
-        }
-    }
-
-    @Override
-    public void stranded(WalReceiver source, Lsn at) {
-        self.tell(new Stranded(source, at));
-    }
-
-    @Override
-    public void failed(WalReceiver source, LogFailedException reason) {
-        self.tell(new ReceiverFailed(source, reason));
-    }
-
     private void onStreamChanged(StreamChanged changed) {
-        if (changed.receiver() == receiver && following != changed.up()) {
-            following = changed.up();
+        if (follower.setStreaming(changed.receiver(), changed.up())) {
             noteUse();
-            report();
-        }
-    }
-
-    private void onStranded(Stranded stranded) {
-        ActorRef<SafekeeperReply> asker = follower;
-        if (stranded.receiver() == receiver && asker != null) {
-            asker.tell(new SafekeeperReply.Stranded(
-                    id, timeline, stranded.receiver().generation(), stranded.at()));
+            follower.report();
         }
     }
 
     private void onReceiverFailed(ReceiverFailed failed) {
-        if (failed.receiver() == receiver) {
-            ActorRef<SafekeeperReply> asker = follower;
-            String reason = fail(failed.reason());
-            if (asker != null) {
-                asker.tell(new SafekeeperReply.Failed(id, timeline, reason));
-            }
-        }
-    }
-
-    /** Progress before the next report is not sent, because that would be one message per commit. */
-    private void onProgress() {
-        changed();
-        report();
-        if (hasReplicas) {
-            REPORT_FOR_REPLICAS.run(() -> self.tell(Tick.REPORT));
-        } else {
-            timers.startSingleTimer(Tick.REPORT, REPORT_INTERVAL);
-        }
-    }
-
-    private void onReport() {
-        progressTold.set(false);
-        changed();
-        report();
+        follower.ownerOf(failed.receiver())
+                .ifPresent(owner -> owner.tell(new SafekeeperReply.Failed(id, timeline, fail(failed.reason()))));
     }
 
     private void changed() {
@@ -777,35 +618,10 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
     }
 
-    private void report() {
-        ActorRef<SafekeeperReply> asker = follower;
-        TimelineLog open = log;
-        if (asker != null && open != null) {
-            asker.tell(position(open));
-        }
-    }
-
-    private SafekeeperReply.Position position(TimelineLog open) {
-        Lsn received = receiver == null ? Lsn.ZERO : receiver.received();
-        TimelineLog.View view = open.view();
-        return new SafekeeperReply.Position(
-                id,
-                timeline,
-                view.promised(),
-                view.generation(),
-                view.flushed(),
-                following,
-                following && receiver != null && receiver.isFull(),
-                world.source().get(),
-                !following || !open.isDiskTight(),
-                receiver != null && receiver.isStalled(),
-                received.isAfter(view.flushed()) ? received : null);
-    }
-
     private void onGetPosition(SafekeeperCommand.GetPosition get) {
         TimelineLog open = logOrAnswer(get.replyTo());
         if (open != null) {
-            get.replyTo().tell(position(open));
+            get.replyTo().tell(follower.position(open));
         }
     }
 
@@ -817,11 +633,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 && position.generation() == open.view().promised()
                 && open.isEstablished(position.generation())) {
             serving.quorum(position.lsn());
-            hasReplicas = position.replicas();
-            WalReceiver running = receiver;
-            if (running != null && running.generation() == position.generation()) {
-                running.quorum(position.lsn());
-            }
+            follower.onQuorumPosition(position);
         }
     }
 
@@ -842,11 +654,11 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
     }
 
-    /** The Safekeeper stops: the log rests, if a writer was being followed. */
+    /** Closes the timeline because the Safekeeper stops. A log that followed a writer saves its position first. */
     public void stop() {
-        boolean attached = receiver != null;
-        stopReceiver();
-        stopFetch(new SafekeeperReply.Failed(id, timeline, "the Safekeeper is stopping"));
+        boolean attached = follower.isAttached();
+        follower.stop();
+        fetch.stop(new SafekeeperReply.Failed(id, timeline, "the Safekeeper is stopping"));
         TimelineLog open = log;
         if (open != null && attached) {
             try {

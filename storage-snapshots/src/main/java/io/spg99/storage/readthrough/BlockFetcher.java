@@ -133,6 +133,7 @@ final class BlockFetcher {
     private final BlockSource source;
     private final BlockFiles files;
     private final Evictor evictor;
+    private final ClockSweep sweep;
     private final CacheStatistics statistics;
     private final EventLoop loop;
     private final ReadThroughSettings settings;
@@ -162,6 +163,7 @@ final class BlockFetcher {
             BlockSource source,
             BlockFiles files,
             Evictor evictor,
+            ClockSweep sweep,
             CacheStatistics statistics,
             EventLoop loop,
             ReadThroughSettings settings) {
@@ -170,6 +172,7 @@ final class BlockFetcher {
         this.source = source;
         this.files = files;
         this.evictor = evictor;
+        this.sweep = sweep;
         this.statistics = statistics;
         this.loop = loop;
         this.settings = settings;
@@ -208,7 +211,7 @@ final class BlockFetcher {
         BooleanSupplier isFar = () -> latency.isFar() && readsBucket.getAsBoolean();
         loop.submit(() -> {
             if (wholeFiles == null) {
-                wholeFiles = new WholeFiles(map, budget, isFar, evictor::blocksToFill, usedLastTime);
+                wholeFiles = new WholeFiles(map, budget, isFar, sweep.limit()::blocksToFill, usedLastTime);
             }
         });
     }
@@ -238,7 +241,7 @@ final class BlockFetcher {
                 statistics.countMiss();
             }
         }
-        if (piece.count() == 1 && (latency.isFar() || fetchingForRecovery) && !evictor.isFull() && hasRoom()) {
+        if (piece.count() == 1 && (latency.isFar() || fetchingForRecovery) && !sweep.limit().isFull() && hasRoom()) {
             // The round trip brings the whole group anyway, and recovery would decompress it again for its other
             // blocks. The need joins that fill, and asks alone if it fails.
             statistics.countReadAhead(Math.max(0, fetchGroup(piece.file(), piece.first()) - 1));
@@ -292,7 +295,7 @@ final class BlockFetcher {
      */
     void hint(Piece piece) {
         if (piece.count() > 1) {
-            evictor.spare(piece);
+            sweep.spare(piece);
         } else if (fetchingForRecovery) {
             return;
         }
@@ -318,7 +321,7 @@ final class BlockFetcher {
             }
             List<Piece> claimed = new ArrayList<>();
             claim(piece.file(), piece.first(), end, claimed);
-            claimed.forEach(evictor::noteScan);
+            claimed.forEach(sweep::noteScan);
             statistics.countReadAhead(startUnowned(claimed));
         }
     }

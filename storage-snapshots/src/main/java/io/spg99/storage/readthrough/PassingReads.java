@@ -24,7 +24,7 @@ final class PassingReads {
 
     private final PresenceMap map;
     private final BlockSource source;
-    private final Evictor evictor;
+    private final CacheLimit limit;
     private final CacheStatistics statistics;
     private final Duration attemptLimit;
 
@@ -35,13 +35,13 @@ final class PassingReads {
     private int remembered;
 
     PassingReads(
-            PresenceMap map, BlockSource source, Evictor evictor, CacheStatistics statistics, Duration attemptLimit) {
+            PresenceMap map, BlockSource source, CacheLimit limit, CacheStatistics statistics, Duration attemptLimit) {
         this.map = map;
         this.source = source;
-        this.evictor = evictor;
+        this.limit = limit;
         this.statistics = statistics;
         this.attemptLimit = attemptLimit;
-        this.bits = Math.clamp(evictor.shareBlocks() / 2 * BITS_PER_MISS, LEAST_BITS, MOST_BITS);
+        this.bits = Math.clamp(limit.shareBlocks() / 2 * BITS_PER_MISS, LEAST_BITS, MOST_BITS);
     }
 
     /**
@@ -53,7 +53,7 @@ final class PassingReads {
         if (map.file(block.file()).fork() == RelationFile.Fork.VISIBILITY_MAP
                 || map.state(block.file(), block.first()) != PresenceMap.MISSING
                 || map.isSlru(block.file())
-                || evictor.hasRoom()
+                || limit.hasRoom()
                 || isRepeated(block)) {
             return Optional.empty();
         }
@@ -82,7 +82,7 @@ final class PassingReads {
         statistics.countMiss();
         statistics.countWait(System.nanoTime() - beganNanos, true);
         statistics.countFetched(1);
-        evictor.countEvicted(1);
+        limit.countEvicted(1);
         return content;
     }
 }

@@ -30,7 +30,7 @@ import java.util.function.ToIntFunction;
  *   <li>{@link BlockFetcher} asks the source, and writes the blocks through {@link BlockFiles}.
  *   <li>{@link WholeFiles} tells it which files to fetch whole.
  *   <li>{@link PassingReads} fetches the blocks that a full cache does not store.
- *   <li>{@link Evictor} keeps the cache within its limit.
+ *   <li>{@link Evictor} keeps the cache within its {@link CacheLimit}, and {@link ClockSweep} chooses the blocks for that.
  *   <li>{@link CacheStatistics} counts.
  * </ul>
  */
@@ -49,6 +49,8 @@ public final class ReadThrough implements AutoCloseable {
     private final EventLoop loop;
     private final BlockFiles files;
     private final CacheStatistics statistics;
+    private final CacheLimit limit;
+    private final ClockSweep sweep;
     private final Evictor evictor;
     private final BlockFetcher fetcher;
     private final PassingReads passing;
@@ -69,9 +71,11 @@ public final class ReadThrough implements AutoCloseable {
         this.loop = loop;
         this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.statistics = new CacheStatistics(pgdata, map);
-        this.evictor = new Evictor(pgdata, shared, map, switchable, statistics, settings, loop::isClosed);
-        this.fetcher = new BlockFetcher(pgdata, map, switchable, files, evictor, statistics, loop, settings);
-        this.passing = new PassingReads(map, switchable, evictor, statistics, settings.attemptLimit());
+        this.sweep = new ClockSweep(pgdata, shared, map, switchable, statistics, settings, loop::isClosed);
+        this.limit = sweep.limit();
+        this.evictor = new Evictor(pgdata, map, statistics, sweep, settings.retryPause(), loop::isClosed);
+        this.fetcher = new BlockFetcher(pgdata, map, switchable, files, evictor, sweep, statistics, loop, settings);
+        this.passing = new PassingReads(map, switchable, limit, statistics, settings.attemptLimit());
     }
 
     /**
@@ -130,7 +134,7 @@ public final class ReadThrough implements AutoCloseable {
             throws IOException {
         ReadThrough agent = create(pgdata, shared, user, sizes, source, settings);
         // A snapshot can also have files of unlogged relations, which change without a new LSN. They are not listed.
-        agent.evictor.describeFirstSource(sourceEnd, file -> sizes.getOrDefault(file, 0));
+        agent.sweep.describeFirstSource(sourceEnd, file -> sizes.getOrDefault(file, 0));
         return agent;
     }
 
@@ -161,7 +165,7 @@ public final class ReadThrough implements AutoCloseable {
             selector.close();
             throw e;
         }
-        loop.start(agent.evictor::stopHolePunch);
+        loop.start(agent.sweep::stopHolePunch);
         return agent;
     }
 
@@ -274,7 +278,11 @@ public final class ReadThrough implements AutoCloseable {
      *     while a file is being truncated or removed, so a later snapshot will do
      */
     public boolean moveTo(BlockSource newer, Lsn end, ToIntFunction<RelationFile> sizes) {
-        return evictor.switchSource(newer, end, sizes);
+        boolean switched = sweep.switchSource(newer, end, sizes);
+        if (switched) {
+            evictor.onSourceSwitched();
+        }
+        return switched;
     }
 
     /** Returns all blocks of a listed file, or empty if it has none. */
@@ -353,7 +361,7 @@ public final class ReadThrough implements AutoCloseable {
      * @throws IOException if the program that punches holes has failed
      */
     public long evict(long blocks) throws IOException {
-        return evictor.evict(blocks);
+        return sweep.evict(blocks);
     }
 
     /**
@@ -375,7 +383,7 @@ public final class ReadThrough implements AutoCloseable {
 
     /** Returns the size in bytes above which blocks are evicted now. */
     public long limit() {
-        return evictor.limitBlocks() * RelationFile.BLOCK;
+        return limit.limitBlocks() * RelationFile.BLOCK;
     }
 
     /** Whether a process of PostgreSQL is waiting for blocks. Does not block. */
@@ -385,7 +393,7 @@ public final class ReadThrough implements AutoCloseable {
 
     /** Returns how many blocks were evicted while the limit was below twice the share, so a larger share would help. */
     public long evictedNearShare() {
-        return evictor.evictedNearShare();
+        return limit.evictedNearShare();
     }
 
     /**
@@ -393,32 +401,31 @@ public final class ReadThrough implements AutoCloseable {
      * eviction has tried a source that ends there. Does not block.
      */
     public boolean needsSourceAfter(Lsn newest) {
-        return evictor.needsSourceAfter(newest);
+        return sweep.needsSourceAfter(newest);
     }
 
     /** Does not scan the map, except for the first time. */
     SharedDisk.Claim claim() {
         ReadThroughFigures figures = statistics.estimatedFigures();
         return new SharedDisk.Claim(
-                evictor.shareBlocks(),
+                limit.shareBlocks(),
                 borrows,
                 figures.totalBlocks(),
                 figures.residentBlocks(),
-                evictor.keptBlocks(figures));
+                limit.keptBlocks(figures));
     }
 
     /** Whole files are fetched only while the cache has fewer blocks than this. */
     void fillUpTo(long blocks) {
-        evictor.setUnclaimedBlocks(blocks);
+        limit.setUnclaimedBlocks(blocks);
     }
 
-    /** See {@link Evictor#lend}. A cache with a hard limit takes no loan, but evicts what writes have added. */
+    /** See {@link CacheLimit#lend}. A cache with a hard limit takes no loan, but evicts what writes have added. */
     void lend(long blocks, long most) {
-        if (borrows || Math.min(most, evictor.limitBlocks()) < evictor.shareBlocks()) {
-            evictor.lend(borrows ? blocks : 0, most);
-        } else {
-            evictor.evictIfDue();
+        if (borrows || Math.min(most, limit.limitBlocks()) < limit.shareBlocks()) {
+            limit.lend(borrows ? blocks : 0, most);
         }
+        evictor.evictIfDue();
     }
 
     /**
@@ -428,7 +435,7 @@ public final class ReadThrough implements AutoCloseable {
     public void closeAndWait() throws IOException {
         close();
         files.close();
-        evictor.awaitEnd();
+        sweep.awaitEnd();
     }
 
     /** Stops serving, without blocking. The files stay, and reads of missing blocks wait for another agent. */

@@ -47,7 +47,7 @@ public final class SharedDisk implements AutoCloseable {
      * What one cache has and may get, in blocks.
      *
      * @param size of the database at its start
-     * @param kept see {@link Evictor#keptBlocks}
+     * @param kept see {@link CacheLimit#keptBlocks}
      */
     record Claim(long share, boolean borrows, long size, long resident, long kept) {
 

@@ -18,7 +18,7 @@ final class SwitchableSource implements BlockSource {
         this.current = first;
     }
 
-    /** The caller must keep eviction out meanwhile: see {@link Evictor#switchSource}. */
+    /** The caller must keep eviction out meanwhile: see {@link ClockSweep#switchSource}. */
     void switchTo(BlockSource newer, Lsn newerEnd) {
         current = newer;
         end = newerEnd;

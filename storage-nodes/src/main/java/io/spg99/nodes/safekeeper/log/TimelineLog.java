@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class TimelineLog implements Closeable {
 
     /**
-     * What others may see, at one moment.
+     * The state of the log at one moment, which any thread may read.
      *
      * @param established generation that this WAL was last made ready for
      * @param history     lineage up to {@code flushed}, without empty terms
@@ -65,28 +65,25 @@ public final class TimelineLog implements Closeable {
     private final WalDisk disk;
 
     /** See {@link #wasSearched}. */
-    private boolean searched;
+    private final boolean searched;
 
-    /** As it is in the control file. */
+    /** The control file has exactly this state. */
     private ControlState control;
 
-    /** Durable end of the last complete record. */
+    /** The last complete record that is durable ends here. */
     private Lsn flushed;
 
-    /** Begin of the record that ends at {@link #flushed}; zero if not known. */
+    /** The record that ends at {@link #flushed} begins here. This is zero if that is not known. */
     private Lsn flushedRecord;
 
     /** Where the next byte is to be appended; bytes between here and {@link #flushed} count only after a sync. */
     private Lsn written;
 
-    /** Stands at {@link #written}. */
+    /** The walker stands at {@link #written}. */
     private WalRecordWalker walker;
 
-    /** Begin of the last checkpoint record that is durable, of those taken since the log was opened; zero if there was none. */
-    private Lsn checkpoint = Lsn.ZERO;
-
-    /** Begin of the one before it. */
-    private Lsn checkpointBefore = Lsn.ZERO;
+    /** The last durable checkpoint records among those that were appended since the log was opened. */
+    private WalCheckpoints checkpoints = WalCheckpoints.NONE;
 
     /** The files of generations up to this one take no more room than their WAL, as far as is known. In memory only. */
     private int tidied;
@@ -94,15 +91,16 @@ public final class TimelineLog implements Closeable {
     /** Position from which a log begun again after a loss has a vote; null while that is not known. In memory only. */
     private @Nullable Lsn votesFrom;
 
-    /** Why nothing works any more; null as long as it does. */
+    /** This says why the log cannot be used any more. It is null as long as the log works. */
     private @Nullable LogFailedException failure;
 
     private volatile View view;
 
     private volatile Room room;
 
-    private TimelineLog(WalDisk disk, ControlState control, Lsn flushed, Lsn flushedRecord) {
+    private TimelineLog(WalDisk disk, ControlState control, Lsn flushed, Lsn flushedRecord, boolean searched) {
         this.disk = disk;
+        this.searched = searched;
         this.control = control;
         this.flushed = flushed;
         this.flushedRecord = flushedRecord;
@@ -164,7 +162,7 @@ public final class TimelineLog implements Closeable {
                 restored);
         disk.writeControl(control.encode());
         disk.rest();
-        return new TimelineLog(disk, control, base.end(), walker.lastRecord());
+        return new TimelineLog(disk, control, base.end(), walker.lastRecord(), false);
     }
 
     /**
@@ -180,7 +178,7 @@ public final class TimelineLog implements Closeable {
         ControlState control = ControlState.decode(content);
         disk.removeBefore(control.horizon().segment(control.base().segmentSize()));
         if (isWhole(control)) {
-            return new TimelineLog(disk, control, control.checkpoint(), control.checkpointRecord());
+            return new TimelineLog(disk, control, control.checkpoint(), control.checkpointRecord(), false);
         }
         return recover(disk, control);
     }
@@ -233,9 +231,7 @@ public final class TimelineLog implements Closeable {
         ControlState recovered = control.withCheckpoint(end, walker.lastRecord());
         disk.writeControl(recovered.encode());
         disk.rest();
-        TimelineLog log = new TimelineLog(disk, recovered, end, walker.lastRecord());
-        log.searched = true;
-        return log;
+        return new TimelineLog(disk, recovered, end, walker.lastRecord(), true);
     }
 
     /** Writes and syncs what the scan found, which may have been in the page cache only. */
@@ -324,7 +320,7 @@ public final class TimelineLog implements Closeable {
                 control.horizon(),
                 flushed,
                 control.history().last().begin().plus((long) RESERVED_SEGMENTS * segmentSize),
-                checkpointBefore.segmentStart(segmentSize));
+                checkpoints.previous().segmentStart(segmentSize));
     }
 
     private void show() {
@@ -332,17 +328,9 @@ public final class TimelineLog implements Closeable {
         room = currentRoom();
     }
 
-    private void noteCheckpoints() {
-        if (walker.checkpoint().isAfter(checkpoint)) {
-            checkpointBefore = Lsn.max(checkpoint, walker.checkpointBefore());
-            checkpoint = walker.checkpoint();
-        }
-    }
-
     /** The known checkpoints may have been truncated. */
     private void forgetCheckpoints() {
-        checkpoint = Lsn.ZERO;
-        checkpointBefore = Lsn.ZERO;
+        checkpoints = WalCheckpoints.NONE;
     }
 
     /**
@@ -631,7 +619,7 @@ public final class TimelineLog implements Closeable {
         boolean segmentDone = flushed.segment(segmentSize) != walker.recordEnd().segment(segmentSize);
         flushed = walker.recordEnd();
         flushedRecord = walker.lastRecord();
-        noteCheckpoints();
+        checkpoints = checkpoints.followedBy(walker.checkpoints());
         show();
         if (segmentDone || begun) {
             save(control.withCheckpoint(flushed, flushedRecord));

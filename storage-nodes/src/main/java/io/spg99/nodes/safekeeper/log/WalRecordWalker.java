@@ -57,7 +57,7 @@ public final class WalRecordWalker {
         void complete(ByteBuffer header, Lsn begin, Lsn end);
     }
 
-    /** That of the first page, or 0 before it. A timeline never changes its major version. */
+    /** This is the magic number of the first page, or 0 before it. A timeline never changes its major version. */
     private int magic;
 
     private final long systemIdentifier;
@@ -65,25 +65,19 @@ public final class WalRecordWalker {
 
     private final WalHistory history;
 
-    /** Null on a Safekeeper, which walks WAL on the path of a commit. */
+    /** This is null on a Safekeeper, which walks WAL on the path of a commit. */
     private @Nullable Listener listener;
 
-    /** Next byte expected. */
+    /** The next byte must have this position. */
     private Lsn position;
 
-    /** End of the last complete record; where the next one begins, or the header of the page on which it does. */
+    /** The last complete record ends here. The next one begins here too, or after the page's header. */
     private Lsn recordEnd;
 
-    /** Begin of the last complete record; zero if unknown, then the next one's predecessor is not checked. */
+    /** The last complete record begins here. If this is zero, the next record's predecessor is not checked. */
     private Lsn lastRecord;
 
-    /** Begin and end of the last complete checkpoint record; zero before the first. */
-    private Lsn checkpoint = Lsn.ZERO;
-
-    private Lsn checkpointEnd = Lsn.ZERO;
-
-    /** Begin of the checkpoint record before that; zero before the second. */
-    private Lsn checkpointBefore = Lsn.ZERO;
+    private WalCheckpoints checkpoints = WalCheckpoints.NONE;
 
     private final ByteBuffer pageHeader = ByteBuffer.allocate(LONG_HEADER).order(ByteOrder.LITTLE_ENDIAN);
     private final ByteBuffer recordHeader = ByteBuffer.allocate(RECORD_HEADER).order(ByteOrder.LITTLE_ENDIAN);
@@ -123,7 +117,7 @@ public final class WalRecordWalker {
     }
 
     /**
-     * Begins at the start of a segment, in the middle of a record perhaps: of that nothing can be checked but the pages it is in.
+     * Returns a walker that begins at the start of a segment. If a record continues there, only its pages are checked.
      */
     public static WalRecordWalker fromSegment(long systemIdentifier, int segmentSize, WalHistory history, Lsn start) {
         WalRecordWalker walker = new WalRecordWalker(systemIdentifier, segmentSize, history, start, Lsn.ZERO);
@@ -151,19 +145,9 @@ public final class WalRecordWalker {
         return lastRecord;
     }
 
-    /** Begin of the last complete checkpoint record seen; zero if there was none. */
-    public Lsn checkpoint() {
-        return checkpoint;
-    }
-
-    /** End of that record. */
-    public Lsn checkpointEnd() {
-        return checkpointEnd;
-    }
-
-    /** Begin of the last complete checkpoint record but one; zero if there was none. */
-    Lsn checkpointBefore() {
-        return checkpointBefore;
+    /** Returns the last complete checkpoint records that the walker has seen. */
+    public WalCheckpoints checkpoints() {
+        return checkpoints;
     }
 
     /**
@@ -385,9 +369,7 @@ public final class WalRecordWalker {
         lastRecord = recordBegin;
         recordEnd = position;
         if (!headless && isCheckpoint()) {
-            checkpointBefore = checkpoint;
-            checkpoint = recordBegin;
-            checkpointEnd = recordEnd;
+            checkpoints = checkpoints.with(recordBegin, recordEnd);
         }
         if (listener != null) {
             listener.complete(recordHeader, recordBegin, recordEnd);

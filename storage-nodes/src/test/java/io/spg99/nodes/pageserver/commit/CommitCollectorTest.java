@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.commit;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static io.spg99.nodes.pageserver.commit.FakeCommits.message;
 import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -28,7 +29,7 @@ class CommitCollectorTest {
 
     /** Walks what was written since the last call. */
     private CommitCollector collect(CommitSummary before) throws IOException {
-        CommitCollector collector = new CommitCollector(wal.base(), wal.history(), walked, before);
+        CommitCollector collector = new CommitCollector(baseOf(wal), wal.history(), walked, before);
         collector.walker().accept(walked, wal.slice(walked, wal.end()));
         walked = wal.end();
         return collector;

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.commit;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CommitReaderTest {
 
     private FakeCommits commits = new FakeCommits(FakeWal.begin());
-    private final TimelineBase base = commits.wal.base();
+    private final TimelineBase base = baseOf(commits.wal);
     private LocalObjectStore objects;
     private WalArchive archive;
     private CommitReader reader;

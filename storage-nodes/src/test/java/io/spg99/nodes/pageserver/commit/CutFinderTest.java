@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.commit;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,7 +29,7 @@ class CutFinderTest {
     private record Written(Lsn begin, Lsn end, Optional<Instant> commit) {}
 
     private static CutFinder finder(FakeWal wal, Lsn from, Lsn limit, Optional<Instant> time) {
-        TimelineBase base = wal.base();
+        TimelineBase base = baseOf(wal);
         return new CutFinder(base.systemIdentifier(), base.segmentSize(), wal.history(), from, limit, time);
     }
 
@@ -56,7 +57,7 @@ class CutFinderTest {
             written.add(new Written(
                     wal.previous(), wal.end(), kind > 0 && kind < 15 ? Optional.of(time(second)) : Optional.empty()));
         }
-        TimelineBase base = wal.base();
+        TimelineBase base = baseOf(wal);
 
         for (int round = 0; round < Rounds.of(200, 20_000); round++) {
             Lsn near = written.get(random.nextInt(written.size())).end();

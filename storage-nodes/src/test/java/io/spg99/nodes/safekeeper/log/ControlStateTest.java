@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -49,9 +50,9 @@ class ControlStateTest {
 
     private static ControlState state(long ownerToken) {
         FakeWal wal = FakeWal.begin();
-        Lsn end = wal.base().end();
+        Lsn end = baseOf(wal).end();
         return new ControlState(
-                wal.base(),
+                baseOf(wal),
                 7,
                 ownerToken,
                 new WalHistory(List.of(wal.history().last(), new WalHistory.Term(5, end))),
@@ -60,7 +61,7 @@ class ControlStateTest {
                 ControlState.OPEN,
                 4,
                 6,
-                wal.base().start(),
+                baseOf(wal).start(),
                 true);
     }
 

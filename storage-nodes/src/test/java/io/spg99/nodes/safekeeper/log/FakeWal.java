@@ -1,9 +1,7 @@
 package io.spg99.nodes.safekeeper.log;
 
 import io.spg99.storage.postgres.PostgresMajor;
-import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -19,6 +17,7 @@ public final class FakeWal {
 
     static final int SEGMENT_SIZE = 1 << 16;
     static final long SYSTEM_IDENTIFIER = 0x7123456789abcdefL;
+    static final int CHECKPOINT = WalRecordWalker.XLOG_CHECKPOINT_ONLINE;
 
     private final Lsn start;
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -123,13 +122,9 @@ public final class FakeWal {
         out.writeBytes(header.array());
     }
 
-    public TimelineBase base() {
-        return new TimelineBase(
-                new TimelineId("00000000000000000000000000000001"),
-                SYSTEM_IDENTIFIER,
-                SEGMENT_SIZE,
-                start,
-                Arrays.copyOf(bytes(), (int) recordEnds.getFirst().minus(start)));
+    /** Returns the WAL up to the end of the first record. */
+    public byte[] firstRecord() {
+        return Arrays.copyOf(bytes(), (int) recordEnds.getFirst().minus(start));
     }
 
     Lsn start() {

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static io.spg99.testing.rules.Limits.HANG;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow.Storage
 class TimelineLogTest {
 
-    private static final int CHECKPOINT = WalRecordWalker.XLOG_CHECKPOINT_ONLINE;
+    private static final int CHECKPOINT = FakeWal.CHECKPOINT;
 
     /** XLOG_NOOP. */
     private static final int NOTHING = 0x20;
@@ -49,7 +50,7 @@ class TimelineLogTest {
 
     /** A log that follows generation 2 and has all of {@code wal}. */
     private static TimelineLog following(CrashingDisk disk, FakeWal wal) throws IOException {
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         write(log, wal);
         return log;
     }
@@ -57,7 +58,7 @@ class TimelineLogTest {
     private static void write(TimelineLog log, FakeWal wal) throws IOException {
         log.promise(2, OWNER, false);
         log.establish(
-                2, OWNER, wal.base().history(), wal.base().end(), wal.base().start());
+                2, OWNER, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
         Lsn from = log.follow(2);
         append(log, 2, wal, from, wal.end());
         log.flush();
@@ -83,13 +84,13 @@ class TimelineLogTest {
     @Test
     void givenANewTimeline_whenReopened_thenItEndsWithTheBase() throws Exception {
         FakeWal wal = FakeWal.begin();
-        TimelineLog.create(disk, wal.base());
+        TimelineLog.create(disk, baseOf(wal));
         disk.reboot();
 
         TimelineLog log = reopen(disk);
 
         assertEquals(
-                new TimelineLog.View(1, 1, wal.history(), wal.end(), wal.base().start(), true), log.view());
+                new TimelineLog.View(1, 1, wal.history(), wal.end(), baseOf(wal).start(), true), log.view());
     }
 
     /** Records that are no checkpoints. */
@@ -182,7 +183,7 @@ class TimelineLogTest {
         FakeWal next = wal.branch(3);
         log.promise(3, OWNER, false);
         log.establish(
-                3, OWNER, next.history().upTo(wal.end()), wal.end(), next.base().start());
+                3, OWNER, next.history().upTo(wal.end()), wal.end(), baseOf(next).start());
         log.follow(3);
         assertFalse(log.isFull(MOST), "before its first byte");
         fill(next, 1);
@@ -213,7 +214,7 @@ class TimelineLogTest {
     @Test
     void givenAPromise_whenAnotherOwnerAsksForTheSameNumber_thenOnlyTheFirstHasItAlsoAfterARestart() throws Exception {
         FakeWal wal = FakeWal.begin();
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         log.promise(2, OWNER, false);
 
         assertEquals(log.view(), log.promise(2, OWNER, false), "repeated");
@@ -224,9 +225,9 @@ class TimelineLogTest {
         Lsn end = wal.end();
         assertThrows(
                 SupersededException.class,
-                () -> again.establish(2, ANOTHER, wal.history(), end, wal.base().start()));
+                () -> again.establish(2, ANOTHER, wal.history(), end, baseOf(wal).start()));
         assertEquals(
-                end, again.establish(2, OWNER, wal.history(), end, wal.base().start()));
+                end, again.establish(2, OWNER, wal.history(), end, baseOf(wal).start()));
         assertFalse(refused(again, 2, OWNER).taken(), "it is the owner's own, and begun");
         assertEquals(3, again.promise(3, ANOTHER, false).promised());
     }
@@ -234,7 +235,7 @@ class TimelineLogTest {
     @Test
     void givenAPromiseToAnother_whenTheNumberIsWonElsewhere_thenTheWinnerHasItHereToo() throws Exception {
         FakeWal wal = FakeWal.begin();
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         log.promise(2, ANOTHER, false);
 
         log.promise(2, OWNER, true);
@@ -243,7 +244,7 @@ class TimelineLogTest {
         TimelineLog again = reopen(disk);
         assertTrue(again.isPromised(2, OWNER));
         assertTrue(refused(again, 2, ANOTHER).taken());
-        again.establish(2, OWNER, wal.history(), wal.end(), wal.base().start());
+        again.establish(2, OWNER, wal.history(), wal.end(), baseOf(wal).start());
         assertThrows(SupersededException.class, () -> again.promise(2, ANOTHER, true), "it has begun");
     }
 
@@ -261,10 +262,10 @@ class TimelineLogTest {
     @Test
     void givenHalfARecord_whenFlushed_thenThePositionIsTheRecordBefore() throws Exception {
         FakeWal wal = first().records(new Random(1), 30);
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         log.promise(2, OWNER, false);
         log.establish(
-                2, OWNER, wal.base().history(), wal.base().end(), wal.base().start());
+                2, OWNER, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
         Lsn from = log.follow(2);
 
         append(log, 2, wal, from, wal.end().plus(-9));
@@ -278,10 +279,10 @@ class TimelineLogTest {
     @Test
     void givenAGap_whenAppended_thenItIsRefused() throws Exception {
         FakeWal wal = first().records(new Random(1), 30);
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         log.promise(2, OWNER, false);
         log.establish(
-                2, OWNER, wal.base().history(), wal.base().end(), wal.base().start());
+                2, OWNER, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
         Lsn from = log.follow(2);
 
         assertThrows(MalformedWalException.class, () -> append(log, 2, wal, from.plus(8), wal.end()));
@@ -300,11 +301,11 @@ class TimelineLogTest {
         assertEquals(
                 end,
                 log.establish(
-                        3, OWNER, next.history().upTo(end), end, next.base().start()));
+                        3, OWNER, next.history().upTo(end), end, baseOf(next).start()));
         disk.reboot();
         TimelineLog again = reopen(disk);
         assertEquals(end, again.view().flushed());
-        again.establish(3, OWNER, next.history().upTo(end), end, next.base().start());
+        again.establish(3, OWNER, next.history().upTo(end), end, baseOf(next).start());
         append(again, 3, next, again.follow(3), next.end());
         again.flush();
 
@@ -321,7 +322,7 @@ class TimelineLogTest {
 
         log.promise(4, OWNER, false);
         Lsn from =
-                log.establish(4, OWNER, ahead.history(), ahead.end(), wal.base().start());
+                log.establish(4, OWNER, ahead.history(), ahead.end(), baseOf(wal).start());
         assertEquals(lagging, from);
         append(log, 4, ahead, from, ahead.end());
         log.flush();
@@ -350,7 +351,7 @@ class TimelineLogTest {
         Lsn begin = wal.end();
         FakeWal next = wal.branch(3).records(new Random(2), 500);
         log.promise(3, OWNER, false);
-        log.establish(3, OWNER, wal.history(), begin, wal.base().start());
+        log.establish(3, OWNER, wal.history(), begin, baseOf(wal).start());
         append(log, 3, next, log.follow(3), next.end());
         log.flush();
 
@@ -436,7 +437,7 @@ class TimelineLogTest {
         Lsn begin = wal.end();
         FakeWal next = wal.branch(3).records(new Random(2), 1000);
         log.promise(3, OWNER, false);
-        log.establish(3, OWNER, wal.history(), begin, wal.base().start());
+        log.establish(3, OWNER, wal.history(), begin, baseOf(wal).start());
         Lsn here = next.recordEnds().stream()
                 .filter(end -> end.isAfter(begin))
                 .findFirst()
@@ -446,7 +447,7 @@ class TimelineLogTest {
         Lsn horizon = next.end().segmentStart(FakeWal.SEGMENT_SIZE);
 
         assertEquals(
-                begin, log.establish(3, OWNER, wal.history(), begin, wal.base().start()));
+                begin, log.establish(3, OWNER, wal.history(), begin, baseOf(wal).start()));
         assertEquals(here, log.view().flushed(), "it does not lag behind that");
         assertEquals(begin, log.establish(3, OWNER, wal.history(), begin, horizon));
         assertEquals(horizon, log.view().horizon());
@@ -463,12 +464,12 @@ class TimelineLogTest {
         FakeWal next = wal.branch(3).records(new Random(2), 10);
         Lsn had = next.end();
         next.records(new Random(3), 10);
-        TimelineLog log = TimelineLog.restore(disk, wal.base(), 3, OWNER);
+        TimelineLog log = TimelineLog.restore(disk, baseOf(wal), 3, OWNER);
         append(
                 log,
                 3,
                 wal,
-                log.establish(3, OWNER, wal.history(), begin, wal.base().start()),
+                log.establish(3, OWNER, wal.history(), begin, baseOf(wal).start()),
                 begin);
         log.flush();
         log.established(3, begin);
@@ -495,24 +496,24 @@ class TimelineLogTest {
         TimelineLog log = following(disk, wal);
         Lsn other = wal.recordEnds().get(5);
         log.promise(3, OWNER, false);
-        log.establish(3, OWNER, wal.history(), wal.end(), wal.base().start());
+        log.establish(3, OWNER, wal.history(), wal.end(), baseOf(wal).start());
 
         assertThrows(
                 LogFailedException.class,
-                () -> log.establish(3, OWNER, wal.history(), other, wal.base().start()));
+                () -> log.establish(3, OWNER, wal.history(), other, baseOf(wal).start()));
         assertThrows(
                 LogFailedException.class,
                 () -> log.establish(
                         3,
                         OWNER,
-                        wal.base().history(),
-                        wal.base().end(),
-                        wal.base().start()));
+                        baseOf(wal).history(),
+                        baseOf(wal).end(),
+                        baseOf(wal).start()));
 
         assertEquals(wal.end(), log.view().flushed());
         assertEquals(
                 wal.end(),
-                log.establish(3, OWNER, wal.history(), wal.end(), wal.base().start()));
+                log.establish(3, OWNER, wal.history(), wal.end(), baseOf(wal).start()));
     }
 
     @Test
@@ -522,7 +523,7 @@ class TimelineLogTest {
         TimelineLog log = following(disk, wal);
         log.promise(3, OWNER, false);
         assertEquals(2, log.view().established());
-        log.establish(3, OWNER, wal.history(), wal.end(), wal.base().start());
+        log.establish(3, OWNER, wal.history(), wal.end(), baseOf(wal).start());
         disk.reboot();
 
         TimelineLog again = reopen(disk);
@@ -596,7 +597,7 @@ class TimelineLogTest {
         Path timeline = directory.resolve("timeline");
         try (SpareSegments spares = new SpareSegments(directory.resolve("spare"))) {
             FakeWal wal = FakeWal.begin();
-            TimelineLog log = TimelineLog.create(FileWalDisk.of(timeline, FakeWal.SEGMENT_SIZE, spares), wal.base());
+            TimelineLog log = TimelineLog.create(FileWalDisk.of(timeline, FakeWal.SEGMENT_SIZE, spares), baseOf(wal));
             long begun = kilobytes(timeline);
             assertTrue(begun < 100, "a database that was never used: kB=" + begun);
             for (int generation = 2; generation < 2 + generations; generation++) {
@@ -606,7 +607,7 @@ class TimelineLogTest {
                         OWNER,
                         view.history(),
                         view.flushed(),
-                        wal.base().start());
+                        baseOf(wal).start());
                 wal = wal.branch(generation).records(new Random(generation), 5);
                 append(log, generation, wal, log.follow(generation), wal.end());
                 log.flush();
@@ -635,7 +636,7 @@ class TimelineLogTest {
         Path timeline = directory.resolve("timeline");
         try (SpareSegments spares = new SpareSegments(directory.resolve("spare"))) {
             FakeWal wal = first().records(new Random(1), 5);
-            TimelineLog log = TimelineLog.create(FileWalDisk.of(timeline, FakeWal.SEGMENT_SIZE, spares), wal.base());
+            TimelineLog log = TimelineLog.create(FileWalDisk.of(timeline, FakeWal.SEGMENT_SIZE, spares), baseOf(wal));
             assertEquals(0, openFiles(timeline), "created");
             write(log, wal);
             assertTrue(openFiles(timeline) > 0, "written to");
@@ -677,7 +678,7 @@ class TimelineLogTest {
         Random random = new Random(seed);
         CrashingDisk disk = new CrashingDisk(random);
         FakeWal wal = first().records(random, 60);
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         Lsn acknowledged = log.view().flushed();
         int promised = 1;
         int generation = 2;
@@ -689,7 +690,7 @@ class TimelineLogTest {
                 assertTrue(!view.flushed().isBefore(acknowledged), "seed=" + seed);
                 Lsn end = view.flushed();
                 acknowledged = end;
-                log.establish(generation, OWNER, view.history(), end, wal.base().start());
+                log.establish(generation, OWNER, view.history(), end, baseOf(wal).start());
                 if (random.nextInt(4) == 0) {
                     log.tidy(true);
                 }

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.nodes.safekeeper.receive.WalReceiver;
@@ -42,13 +43,13 @@ class WalReceiverTest implements Threads {
 
     @BeforeEach
     void halfARecordArrives() throws IOException {
-        log = TimelineLog.create(new CrashingDisk(new Random(1)), wal.base());
+        log = TimelineLog.create(new CrashingDisk(new Random(1)), baseOf(wal));
         log.promise(2, 7, false);
-        log.establish(2, 7, wal.base().history(), wal.base().end(), wal.base().start());
+        log.establish(2, 7, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
         wal.record(new byte[20_000], 0x20);
-        half = wal.base().end().plus(10_000);
+        half = baseOf(wal).end().plus(10_000);
         stream.add(new ReplicationMessage.Wal(
-                wal.base().end(), wal.slice(wal.base().end(), half)));
+                baseOf(wal).end(), wal.slice(baseOf(wal).end(), half)));
         Path unused = Path.of("unused");
         receiver = new WalReceiver(
                 new WalReceiver.Self(
@@ -102,7 +103,7 @@ class WalReceiverTest implements Threads {
 
     @Test
     void theReceivedPositionMoves_althoughTheDurableOneDoesNot() {
-        assertEquals(wal.base().end(), log.view().flushed());
+        assertEquals(baseOf(wal).end(), log.view().flushed());
         assertEquals(half, receiver.received());
     }
 

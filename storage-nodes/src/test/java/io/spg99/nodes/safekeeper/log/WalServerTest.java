@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -79,15 +80,15 @@ class WalServerTest {
     void serve() throws Exception {
         pki = new TestCa(directory);
         wal = FakeWal.begin().branch(2).records(new Random(5), 2000);
-        TimelineLog log = TimelineLog.create(disk, wal.base());
+        TimelineLog log = TimelineLog.create(disk, baseOf(wal));
         log.promise(2, OWNER, false);
         log.establish(
-                2, OWNER, wal.base().history(), wal.base().end(), wal.base().start());
+                2, OWNER, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
         Lsn from = log.follow(2);
         log.append(2, from, wal.slice(from, wal.end()));
         log.flush();
         served = new ServedTimeline(log);
-        TimelineId timeline = wal.base().timeline();
+        TimelineId timeline = baseOf(wal).timeline();
         server = WalServer.bind(
                 "127.0.0.1",
                 0,
@@ -113,7 +114,7 @@ class WalServerTest {
     private byte[] fetchLocally(String name, Lsn from, Lsn to) throws Exception {
         String socket = server.socket().orElseThrow().toString();
         return fetch(
-                new WalFetch(wal.base().timeline(), pki.issue(TlsIdentity.MEMBER), name),
+                new WalFetch(baseOf(wal).timeline(), pki.issue(TlsIdentity.MEMBER), name),
                 new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", 1, socket),
                 from,
                 to);
@@ -158,7 +159,7 @@ class WalServerTest {
 
     private ReplicationConnection open(WalSource source, String identity) throws Exception {
         return PgReplicationConnection.open(
-                WalFetch.target(source, wal.base().timeline(), pki.issue(identity), "test"));
+                WalFetch.target(source, baseOf(wal).timeline(), pki.issue(identity), "test"));
     }
 
     private void assertRefused(WalSource source, String identity, String words) {
@@ -169,7 +170,7 @@ class WalServerTest {
 
     @Test
     void givenNoQuorumPosition_whenAPeerReads_thenItGetsAllThatIsDurable() throws Exception {
-        byte[] bytes = fetch(pki.issue(TlsIdentity.SAFEKEEPER), wal.base().timeline(), wal.start(), wal.end());
+        byte[] bytes = fetch(pki.issue(TlsIdentity.SAFEKEEPER), baseOf(wal).timeline(), wal.start(), wal.end());
 
         assertArrayEquals(wal.bytes(), bytes);
     }
@@ -183,12 +184,12 @@ class WalServerTest {
         logger.addAppender(seen);
         disk.removeBefore(Long.MAX_VALUE);
         try {
-            assertThrows(IOException.class, () -> fetch(peer, wal.base().timeline(), wal.start(), wal.end()));
+            assertThrows(IOException.class, () -> fetch(peer, baseOf(wal).timeline(), wal.start(), wal.end()));
             assertTrue(seen.list.removeIf(event -> event.getLevel().equals(Level.WARN)));
 
             served.withdraw();
 
-            assertThrows(IOException.class, () -> fetch(peer, wal.base().timeline(), wal.start(), wal.end()));
+            assertThrows(IOException.class, () -> fetch(peer, baseOf(wal).timeline(), wal.start(), wal.end()));
             assertFalse(seen.list.removeIf(event -> event.getLevel().equals(Level.WARN)));
         } finally {
             logger.detachAppender(seen);
@@ -200,7 +201,7 @@ class WalServerTest {
         try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             Socket tls = IdentitySocketFactory.secure(plain, client);
             byte[] parameters =
-                    ("user\0" + wal.base().timeline() + "\0replication\0true\0\0").getBytes(StandardCharsets.US_ASCII);
+                    ("user\0" + baseOf(wal).timeline() + "\0replication\0true\0\0").getBytes(StandardCharsets.US_ASCII);
             int length = 8 + parameters.length;
             tls.getOutputStream()
                     .write(ByteBuffer.allocate(length)
@@ -251,7 +252,7 @@ class WalServerTest {
 
     @Test
     void givenATimelineThatNobodyHasUsedYet_whenSomebodyReads_thenItIsOpenedForThem() throws Exception {
-        TimelineId timeline = wal.base().timeline();
+        TimelineId timeline = baseOf(wal).timeline();
         Map<TimelineId, ServedTimeline> open = new ConcurrentHashMap<>();
         try (WalServer sleepy =
                 WalServer.bind("127.0.0.1", 0, Optional.empty(), pki.issue(TlsIdentity.SAFEKEEPER), new WalTimelines() {
@@ -283,11 +284,11 @@ class WalServerTest {
         Lsn middle = wal.recordEnds().get(1000);
         served.quorum(middle);
         assertArrayEquals(
-                expected(wal.start(), middle), fetch(member, wal.base().timeline(), wal.start(), middle));
+                expected(wal.start(), middle), fetch(member, baseOf(wal).timeline(), wal.start(), middle));
 
         CompletableFuture<byte[]> rest = CompletableFuture.supplyAsync(() -> {
             try {
-                return fetch(member, wal.base().timeline(), middle, wal.end());
+                return fetch(member, baseOf(wal).timeline(), middle, wal.end());
             } catch (IOException e) {
                 throw new IllegalStateException(e);
             }
@@ -366,9 +367,9 @@ class WalServerTest {
                 ReplicationException.class,
                 () -> fetch(
                         disguised,
-                        wal.base().timeline(),
+                        baseOf(wal).timeline(),
                         wal.start(),
-                        wal.base().end()));
+                        baseOf(wal).end()));
     }
 
     @Test
@@ -384,7 +385,7 @@ class WalServerTest {
         served.quorum(wal.end());
         assertEquals(
                 wal.bytes().length,
-                fetch(pki.issue(TlsIdentity.MEMBER), wal.base().timeline(), wal.start(), wal.end()).length);
+                fetch(pki.issue(TlsIdentity.MEMBER), baseOf(wal).timeline(), wal.start(), wal.end()).length);
     }
 
     private void assertEnds(byte[] bytes) throws IOException {

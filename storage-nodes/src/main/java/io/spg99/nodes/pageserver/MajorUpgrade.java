@@ -177,7 +177,7 @@ final class MajorUpgrade {
     private BuildEffects runStatements(Replay replay, NewTimeline.Start upgraded) throws IOException {
         TimelineBase base = upgraded.base();
         Path wal = FileTree.makeOpen(replayer.directories().wal(base.timeline()));
-        Path sockets = replayer.directories().makeSockets(base.timeline(), Promotion.SOCKET, replayer.user());
+        Path sockets = replayer.directories().makeSockets(base.timeline(), PrivateServerConfig.SOCKET, replayer.user());
         try {
             replay.layFiles(base);
             replay.fetchCatalogs(RelationFile::isCatalog);

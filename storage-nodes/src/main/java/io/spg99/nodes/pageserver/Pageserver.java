@@ -7,7 +7,6 @@ import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
-import java.util.concurrent.ThreadFactory;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -63,16 +62,6 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
                 Props.empty());
         context.getSystem().receptionist().tell(Receptionist.register(ReceptionistPageservers.KEY, context.getSelf()));
         context.getLog().info("pageserver up: workers={}", settings.workers());
-    }
-
-    /** Threads that let others run first, where the JVM may say so (Linux, as root): whoever serves clients on this node. */
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
-    static ThreadFactory background(String name) {
-        return Thread.ofPlatform()
-                .daemon()
-                .priority(Thread.MIN_PRIORITY)
-                .name(name)
-                .factory();
     }
 
     /** Returns the bytes of memory that the servers of all replays can take, if as many run as a node allows. */

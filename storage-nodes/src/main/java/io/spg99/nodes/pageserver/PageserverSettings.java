@@ -14,7 +14,7 @@ import java.time.Duration;
  * @param bootLimit        what is due waits this long for a generation that starts
  * @param retryAfter       before a timeline's work that failed is tried again
  * @param retention        how long snapshots that are not the newest, and layers that none refers to, are kept
- * @param maxWalForSnapshot the longest gap between two snapshots in bytes of WAL, see {@link SnapshotSpacing}
+ * @param maxWalForSnapshot the longest gap between two snapshots in bytes of WAL
  */
 public record PageserverSettings(
         int workers,
@@ -40,10 +40,6 @@ public record PageserverSettings(
 
     public PageserverSettings withMaxWalForSnapshot(long bytes) {
         return with(redoDeadline, walForSnapshot, retention, confinement, bytes);
-    }
-
-    SnapshotSpacing spacing() {
-        return new SnapshotSpacing(walForSnapshot, maxWalForSnapshot);
     }
 
     public PageserverSettings withRetention(Duration time) {

@@ -101,6 +101,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private final ActorRef<PageserverCommand> parent;
     private final WaitingSeals seals = new WaitingSeals();
     private final SnapshotAskers askers = new SnapshotAskers();
+    private final SnapshotSpacing spacing;
     private final SnapshotSchedule schedule;
     private final SnapshotCollection<Message> collection;
 
@@ -146,8 +147,14 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         this.maker = maker;
         this.workers = workers;
         this.clock = clock;
+        this.spacing = new SnapshotSpacing(settings.walForSnapshot(), settings.maxWalForSnapshot());
         this.schedule = new SnapshotSchedule(settings, clock.instant());
-        this.collection = new SnapshotCollection<>(() -> maker.collect(timeline), workers.forLong(), timers, Old.INSTANCE, settings.retention().plus(settings.delay()));
+        this.collection = new SnapshotCollection<>(
+                () -> maker.collect(timeline),
+                workers.forLong(),
+                timers,
+                Old.INSTANCE,
+                settings.retention().plus(settings.delay()));
     }
 
     @Override
@@ -201,8 +208,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** @param late a snapshot that is still in the queue now waits for those of other timelines */
     private Behavior<Message> serveSeals(boolean late) {
         working.map(Working::upTo).ifPresent(seals::releasePassed);
-        Optional<RedoJob> job =
-                seals.next(replayCost, schedule.snapshotEnd(), schedule.triedUpTo());
+        Optional<RedoJob> job = seals.next(replayCost, schedule.snapshotEnd(), schedule.triedUpTo());
         boolean canAdvance = schedule.latest().isPresent()
                 && forgetting.isEmpty()
                 && isAdvancing()
@@ -229,9 +235,10 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                 .orElse(replayCost);
         ReplayCost told = clock.instant().isBefore(costCurrentUntil) ? cost : cost.outdated();
         SnapshotPlan plan = schedule.planForWriter(clock.instant());
-        schedule.latest().ifPresent(advance -> advance.replyTo()
-                .tell(new PageserverReply.Progress(
-                        timeline, told, advance.checkpoint().map(named -> plan))));
+        schedule.latest()
+                .ifPresent(advance -> advance.replyTo()
+                        .tell(new PageserverReply.Progress(
+                                timeline, told, advance.checkpoint().map(named -> plan))));
     }
 
     private void setTimer(Instant time) {
@@ -266,14 +273,17 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private Requester requester() {
-        return new Requester(schedule.latest().map(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
+        return new Requester(
+                schedule.latest().map(PageserverCommand.Advance::tenant).orElse(timeline.value()), timeline.value());
     }
 
     private Behavior<Message> onOld() {
         if (collection.isRunning() || forgetting.isPresent()) {
             return this;
         }
-        getContext().pipeToSelf(collection.start(requester()),
+        getContext()
+                .pipeToSelf(
+                        collection.start(requester()),
                         (more, failure) -> failure == null ? new Collected(more) : new NotCollected(describe(failure)));
         return this;
     }
@@ -320,14 +330,13 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             replayCost = replayCost.after(
                     Math.max(replayed, fetched / FETCHED_PER_REPLAYED),
                     work.watch().worked());
-            costCurrentUntil = schedule.hasWriterEnded() ? Instant.EPOCH : clock.instant().plus(COST_LIFETIME);
+            costCurrentUntil =
+                    schedule.hasWriterEnded() ? Instant.EPOCH : clock.instant().plus(COST_LIFETIME);
         }
         failing = false;
         working = Optional.empty();
-        long measured = done.result()
-                .cost()
-                .map(cost -> settings.spacing().gap(cost, replayCost))
-                .orElse(settings.walForSnapshot());
+        long measured =
+                done.result().cost().map(cost -> spacing.gap(cost, replayCost)).orElse(settings.walForSnapshot());
         Lsn newestEnd = done.result().newest().map(Manifest::end).orElse(Lsn.ZERO);
         schedule.onDone(done.triedUpTo(), newestEnd, measured, clock.instant());
         if (forgetting.isPresent()) {

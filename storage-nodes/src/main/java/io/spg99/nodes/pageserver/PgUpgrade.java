@@ -74,7 +74,7 @@ final class PgUpgrade implements AutoCloseable {
         this.oldData = directories.forUpgrade(timeline);
         this.newData = directories.forUpgrade(timeline);
         this.sockets = PLAIN_PATH.matcher(directories.root().toString()).matches()
-                ? directories.makeSockets(timeline, Promotion.SOCKET, replayer.user())
+                ? directories.makeSockets(timeline, PrivateServerConfig.SOCKET, replayer.user())
                 : replayer.user().createShortPrivateDirectory();
     }
 
@@ -145,7 +145,7 @@ final class PgUpgrade implements AutoCloseable {
                 log_min_error_statement = panic
                 log_error_verbosity = terse
                 lc_messages = 'C'
-                """.formatted(Promotion.preloaded(build, libraries(build, chosen)), 512 + relations / 8)
+                """.formatted(PrivateServerConfig.preloaded(build, libraries(build, chosen)), 512 + relations / 8)
                         + build.major().settings());
         // The clients have the servers' system user, so only the socket's secret tells them from other servers.
         put(pgdata.resolve("pg_hba.conf"), "local all " + AgentSession.SUPERUSER + " trust\n");
@@ -156,7 +156,7 @@ final class PgUpgrade implements AutoCloseable {
     private Map<String, String> environment() throws IOException {
         SocketLogin.writeSecret(sockets, replayer.user());
         Path passwords = sockets.resolve("pgpass");
-        put(passwords, "*:*:*:*:" + SocketSecret.of(sockets.resolve(Promotion.SOCKET)) + "\n");
+        put(passwords, "*:*:*:*:" + SocketSecret.of(sockets.resolve(PrivateServerConfig.SOCKET)) + "\n");
         Path oldPrograms = FileTree.makeOpen(sockets.resolve("bin"));
         for (String name : List.of("postgres", "pg_ctl", "pg_controldata", "pg_resetwal")) {
             PostgresBinaries build = Files.exists(builds.from().program(name)) ? builds.from() : builds.tools();

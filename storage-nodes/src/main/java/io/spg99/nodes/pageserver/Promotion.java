@@ -7,7 +7,6 @@ import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
-import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -21,16 +20,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only this program
  * can log in, with the secret of a socket in a private directory. All methods block.
  */
 record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration deadline) {
-
-    static final String SOCKET = ".s.PGSQL.5432";
 
     /** PostgreSQL logs this after it has removed old requests for a promotion. */
     private static final String STANDBY = "entering standby mode";
@@ -60,7 +55,9 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
                 checkpoint_completion_target = 0
                 wal_init_zero = off
                 log_min_error_statement = panic
-                """.formatted(listItem(sockets.toString()), preloaded(replay.programs(), libraries));
+                """.formatted(
+                        PrivateServerConfig.listItem(sockets.toString()),
+                        PrivateServerConfig.preloaded(replay.programs(), libraries));
         String roles = AgentSession.SUPERUSER;
         Map<String, String> environment = replay.files().environment();
         if (preparation.isPresent()) {
@@ -88,20 +85,8 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
         return promotion;
     }
 
-    /** Returns the value of {@code shared_preload_libraries} for a private server, without the quotes around it. */
-    static String preloaded(PostgresBinaries build, List<String> libraries) throws IOException {
-        return Stream.concat(
-                        libraries.stream(), Stream.of(SocketLogin.library(build).toString()))
-                .map(Promotion::listItem)
-                .collect(Collectors.joining(", "));
-    }
-
-    private static String listItem(String path) {
-        return '"' + path.replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\"") + '"';
-    }
-
     Path socket() {
-        return sockets.resolve(SOCKET);
+        return sockets.resolve(PrivateServerConfig.SOCKET);
     }
 
     void prepare(PreparationRun preparation) throws IOException {

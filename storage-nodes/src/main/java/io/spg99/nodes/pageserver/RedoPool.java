@@ -24,7 +24,7 @@ final class RedoPool {
     private final Set<Watch> running = ConcurrentHashMap.newKeySet();
 
     RedoPool(int workers) {
-        this.threads = new FairPool(workers, workers, MOST_WAITING, Pageserver.background("redo"));
+        this.threads = new FairPool(workers, workers, MOST_WAITING, RedoThreads.named("redo"));
     }
 
     /** A run for which the queue has no room fails, and its timeline tries again later. */

@@ -272,8 +272,9 @@ public final class RedoWorker implements SnapshotMaker {
         if (!control.isShutDownInRecovery()
                 || !control.checkpoint().equals(records.checkpoints().last())
                 || control.systemIdentifier() != before.systemIdentifier()) {
-            throw new IOException("redo did not end at its target: timeline="
-                    + job.base().timeline() + " target=" + records.checkpoints().last() + " actual=" + control.checkpoint());
+            throw new IOException(
+                    "redo did not end at its target: timeline=" + job.base().timeline() + " target="
+                            + records.checkpoints().last() + " actual=" + control.checkpoint());
         }
         // A repair relies on the same WAL giving the same layers.
         control.writeReproducibly(replay.pgdata(), PgControl.read(images.files(job.image())));

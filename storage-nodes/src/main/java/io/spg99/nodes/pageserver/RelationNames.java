@@ -67,7 +67,7 @@ public final class RelationNames {
         Path image = replayer.images().files(manifest.image());
         Duration deadline = replayer.settings().redoDeadline();
         Path fetched = FileTree.makeOpen(replayer.directories().wal(timeline));
-        Path sockets = replayer.directories().makeSockets(timeline, Promotion.SOCKET, replayer.user());
+        Path sockets = replayer.directories().makeSockets(timeline, PrivateServerConfig.SOCKET, replayer.user());
         try (Replay replay = new Replay(replayer, new SnapshotReader(store, manifest, image), image)) {
             WalArchive archive = new WalArchive(objects, timeline, base.segmentSize());
             WalHistory lineage = archive.lineage(

@@ -37,7 +37,7 @@ record Replayer(
             PageserverSettings settings)
             throws IOException {
         ThreadPoolExecutor readers =
-                Blocking.pool(READERS, Duration.ofSeconds(10), Integer.MAX_VALUE, Pageserver.background("redo-read"));
+                Blocking.pool(READERS, Duration.ofSeconds(10), Integer.MAX_VALUE, RedoThreads.named("redo-read"));
         return new Replayer(binaries, user, images, library, RedoDirectories.open(directory, user), settings, readers);
     }
 

@@ -217,7 +217,8 @@ record SealReplay(
             throws IOException {
         times.ended("wal");
         Duration deadline = deadline();
-        Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
+        Path sockets =
+                replayer.directories().makeSockets(request.timeline(), PrivateServerConfig.SOCKET, replayer.user());
         try {
             Promotion server = Promotion.start(replay, wal, sockets, deadline, libraries(replay), preparation);
             times.ended("replay");

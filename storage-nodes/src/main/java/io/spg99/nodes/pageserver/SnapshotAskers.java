@@ -27,7 +27,8 @@ final class SnapshotAskers {
 
     /** Tells all askers of a snapshot if it is new to them, and returns whether it is. */
     boolean announce(PageserverReply.Snapshot next) {
-        if (newest.filter(known -> known.equals(next) || known.end().isAfter(next.end())).isPresent()) {
+        if (newest.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
+                .isPresent()) {
             return false;
         }
         newest = Optional.of(next);

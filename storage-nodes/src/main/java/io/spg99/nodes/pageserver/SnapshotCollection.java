@@ -3,9 +3,9 @@ package io.spg99.nodes.pageserver;
 import io.spg99.storage.fair.Requester;
 import java.time.Duration;
 import java.util.Optional;
-import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
  * Has a worker delete what no snapshot of one timeline needs any more. At most one collection runs, and at most one

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -7,7 +8,6 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import io.spg99.storage.pageserver.PageserverCommand.Advance;
 
 /**
  * Decides when one timeline gets its next snapshot. It has no clock and no timer: a method gets the present time, and
@@ -124,7 +124,8 @@ final class SnapshotSchedule {
             firstTold = advance.end();
         }
         awaited = isRequest(advance);
-        boolean anew = latest.filter(known -> known.booting() != advance.booting()).isPresent();
+        boolean anew =
+                latest.filter(known -> known.booting() != advance.booting()).isPresent();
         // Positions only grow, so one that comes late says nothing new.
         if (latest.filter(known -> known.end().isAfter(advance.end())).isEmpty()) {
             if (latest.filter(known -> known.end().isAfter(triedUpTo)).isEmpty()) {
@@ -141,7 +142,8 @@ final class SnapshotSchedule {
     /** Returns the job that makes a snapshot of all reported WAL. There must have been a report. */
     RedoJob job() {
         Advance next = latest.orElseThrow();
-        return new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), !required, next.over());
+        return new RedoJob(
+                next.base(), next.image(), next.history(), next.end(), next.sources(), !required, next.over());
     }
 
     void onStarted() {
@@ -224,7 +226,8 @@ final class SnapshotSchedule {
         if (next.booting()) {
             return now.plus(settings.bootLimit());
         }
-        boolean much = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
+        boolean much =
+                next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
         boolean enough = next.checkpoint().isPresent() ? endsGap(now) : much;
         if (required || enough) {
             // A writer that goes on writing is not starting, and a delay would only lengthen its recovery.

@@ -52,7 +52,9 @@ final class PeerFetch {
     /** Lets a repeated request wait for the running fetch. Returns false if no fetch runs for that request. */
     boolean join(SafekeeperCommand.Establish establish) {
         Job job = running;
-        if (job == null || job.generation() != establish.generation() || !job.end().equals(establish.end())) {
+        if (job == null
+                || job.generation() != establish.generation()
+                || !job.end().equals(establish.end())) {
             return false;
         }
         if (!job.askers().contains(establish.replyTo()) && job.askers().size() < MOST_ASKERS) {
@@ -66,8 +68,8 @@ final class PeerFetch {
         SafekeeperId id = world.id();
         WalFetch fetch =
                 new WalFetch(timeline, world.identity(), id.seat().value(), world.connector(), world.threads());
-        Job job = new Job(
-                establish.generation(), establish.end(), fetch, new ArrayList<>(List.of(establish.replyTo())));
+        Job job =
+                new Job(establish.generation(), establish.end(), fetch, new ArrayList<>(List.of(establish.replyTo())));
         running = job;
         WalHistory history = establish.history();
         int generation = establish.generation();

@@ -607,8 +607,11 @@ public final class TimelineProtocol {
     }
 
     private void onReceiverFailed(ReceiverFailed failed) {
-        follower.ownerOf(failed.receiver())
-                .ifPresent(owner -> owner.tell(new SafekeeperReply.Failed(id, timeline, fail(failed.reason()))));
+        Optional<ActorRef<SafekeeperReply>> owner = follower.ownerOf(failed.receiver());
+        if (owner.isPresent()) {
+            String reason = fail(failed.reason());
+            owner.get().tell(new SafekeeperReply.Failed(id, timeline, reason));
+        }
     }
 
     private void changed() {

@@ -24,7 +24,8 @@ final class WriterFollower implements WalReceiver.Listener {
      * @param owner receives the positions
      * @param streaming whether the receiver has a stream from the writer
      */
-    private record Attached(WalReceiver receiver, TimelineLog log, ActorRef<SafekeeperReply> owner, boolean streaming) {}
+    private record Attached(
+            WalReceiver receiver, TimelineLog log, ActorRef<SafekeeperReply> owner, boolean streaming) {}
 
     /** The time between two position reports. The writer gets positions at once, on its own connection. */
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);
@@ -65,13 +66,17 @@ final class WriterFollower implements WalReceiver.Listener {
 
     /** Returns the owner that waits for this receiver's reports, or empty if the receiver was stopped. */
     Optional<ActorRef<SafekeeperReply>> ownerOf(WalReceiver receiver) {
-        return Optional.ofNullable(attached).filter(now -> now.receiver() == receiver).map(Attached::owner);
+        return Optional.ofNullable(attached)
+                .filter(now -> now.receiver() == receiver)
+                .map(Attached::owner);
     }
 
     /** Follows the writer of a generation for which the log is established. A repeated request keeps its receiver. */
     void attach(TimelineLog log, SafekeeperCommand.Attach attach) {
         Attached now = attached;
-        if (now != null && now.receiver().generation() == attach.generation() && now.receiver().writer().equals(attach.writer())) {
+        if (now != null
+                && now.receiver().generation() == attach.generation()
+                && now.receiver().writer().equals(attach.writer())) {
             attached = new Attached(now.receiver(), log, attach.replyTo(), now.streaming());
             now.receiver().donors(attach.donors());
         } else {
@@ -135,7 +140,9 @@ final class WriterFollower implements WalReceiver.Listener {
     }
 
     void onStranded(WalReceiver receiver, Lsn at) {
-        ownerOf(receiver).ifPresent(owner -> owner.tell(new SafekeeperReply.Stranded(world.id(), timeline, receiver.generation(), at)));
+        ownerOf(receiver)
+                .ifPresent(owner ->
+                        owner.tell(new SafekeeperReply.Stranded(world.id(), timeline, receiver.generation(), at)));
     }
 
     void onQuorumPosition(SafekeeperCommand.QuorumPosition position) {
@@ -178,7 +185,7 @@ final class WriterFollower implements WalReceiver.Listener {
         Lsn received = receiver == null ? Lsn.ZERO : receiver.received();
         TimelineLog.View view = open.view();
         return new SafekeeperReply.Position(
-world.id(),
+                world.id(),
                 timeline,
                 view.promised(),
                 view.generation(),

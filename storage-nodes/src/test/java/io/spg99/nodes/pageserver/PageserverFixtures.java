@@ -11,9 +11,6 @@ import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
-import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -92,10 +89,5 @@ public final class PageserverFixtures {
                 base.end(),
                 Optional.empty(),
                 base.timeline().value());
-    }
-
-    public static QuorumCommand.Prepare prepare(
-            int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner) {
-        return new QuorumCommand.Prepare(generation, replyTo, owner, generation == TimelineBase.CREATION + 1);
     }
 }

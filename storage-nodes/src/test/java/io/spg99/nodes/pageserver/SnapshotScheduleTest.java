@@ -53,7 +53,9 @@ class SnapshotScheduleTest {
     void givenACheckpointAfterTheGap_whenTheSafekeepersHaveIt_thenASnapshotIsDueAtOnce() {
         Optional<Lsn> checkpoint = Optional.of(at(GAP + 100));
 
-        assertEquals(Optional.of(NOW.plus(SETTINGS.mostAge())), schedule.onAdvance(advance(GAP, Writer.RUNNING, checkpoint), NOW));
+        assertEquals(
+                Optional.of(NOW.plus(SETTINGS.mostAge())),
+                schedule.onAdvance(advance(GAP, Writer.RUNNING, checkpoint), NOW));
         assertEquals(Optional.of(NOW), schedule.onAdvance(advance(GAP + 200, Writer.RUNNING, checkpoint), NOW));
     }
 
@@ -130,7 +132,8 @@ class SnapshotScheduleTest {
 
         schedule.onDone(at(200), at(200), GAP, NOW);
         assertEquals(new SnapshotPlan(4 * GAP, true, false), schedule.planForWriter(NOW));
-        assertEquals(new SnapshotPlan(GAP, true, false), schedule.planForWriter(NOW.plus(SnapshotSpacing.LONGEST_WAIT)));
+        assertEquals(
+                new SnapshotPlan(GAP, true, false), schedule.planForWriter(NOW.plus(SnapshotSpacing.LONGEST_WAIT)));
     }
 
     private Optional<Instant> report(long wal, Writer writer, Instant now) {
@@ -138,8 +141,18 @@ class SnapshotScheduleTest {
     }
 
     private static Advance advance(long wal, Writer writer, Optional<Lsn> checkpoint) {
-        return new Advance(BASE, "image", BASE.history(), at(wal), List.of(), writer == Writer.ENDED, writer == Writer.STARTING,
-                TestInbox.<PageserverReply>create().getRef(), BASE.end(), checkpoint, "tenant");
+        return new Advance(
+                BASE,
+                "image",
+                BASE.history(),
+                at(wal),
+                List.of(),
+                writer == Writer.ENDED,
+                writer == Writer.STARTING,
+                TestInbox.<PageserverReply>create().getRef(),
+                BASE.end(),
+                checkpoint,
+                "tenant");
     }
 
     private static Lsn at(long wal) {

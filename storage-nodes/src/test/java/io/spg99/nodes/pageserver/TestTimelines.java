@@ -525,7 +525,7 @@ final class TestTimelines implements AutoCloseable {
             return safekeepers.ask(
                     quorum,
                     QuorumReply.Prepared.class,
-                    asker -> PageserverFixtures.prepare(generation, asker, events.getRef()));
+                    asker -> TestSafekeepers.prepare(generation, asker, events.getRef()));
         }
 
         /** Of what the running generation has written up to {@code end}. */

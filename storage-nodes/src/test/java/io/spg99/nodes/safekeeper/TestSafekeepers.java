@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
@@ -228,5 +229,10 @@ public final class TestSafekeepers implements AutoCloseable {
     @Override
     public void close() {
         kit.shutdownTestKit();
+    }
+
+    public static QuorumCommand.Prepare prepare(
+            int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner) {
+        return new QuorumCommand.Prepare(generation, replyTo, owner, generation == TimelineBase.CREATION + 1);
     }
 }

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.nodes.pageserver.PageserverFixtures;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.quorum.QuorumCommand;
@@ -119,9 +118,7 @@ class WalChainTest {
 
     private QuorumReply.Prepared prepare(ActorRef<QuorumCommand> by, int generation) {
         return safekeepers.ask(
-                by,
-                QuorumReply.Prepared.class,
-                asker -> PageserverFixtures.prepare(generation, asker, unfollowables()));
+                by, QuorumReply.Prepared.class, asker -> TestSafekeepers.prepare(generation, asker, unfollowables()));
     }
 
     private TestPostgres.Generation start(QuorumReply.Prepared prepared) throws Exception {
@@ -399,7 +396,7 @@ class WalChainTest {
                         .ask(
                                 quorum,
                                 QuorumReply.Superseded.class,
-                                asker -> PageserverFixtures.prepare(3, asker, unfollowables()))
+                                asker -> TestSafekeepers.prepare(3, asker, unfollowables()))
                         .getClass());
 
         // After a clean stop the next generation begins where the shutdown checkpoint ends.

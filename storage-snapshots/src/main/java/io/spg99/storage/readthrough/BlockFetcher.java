@@ -241,7 +241,10 @@ final class BlockFetcher {
                 statistics.countMiss();
             }
         }
-        if (piece.count() == 1 && (latency.isFar() || fetchingForRecovery) && !sweep.limit().isFull() && hasRoom()) {
+        if (piece.count() == 1
+                && (latency.isFar() || fetchingForRecovery)
+                && !sweep.limit().isFull()
+                && hasRoom()) {
             // The round trip brings the whole group anyway, and recovery would decompress it again for its other
             // blocks. The need joins that fill, and asks alone if it fails.
             statistics.countReadAhead(Math.max(0, fetchGroup(piece.file(), piece.first()) - 1));

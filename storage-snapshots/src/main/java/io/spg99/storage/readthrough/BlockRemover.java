@@ -1,6 +1,5 @@
 package io.spg99.storage.readthrough;
 
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;

@@ -1,6 +1,5 @@
 package io.spg99.storage.readthrough;
 
-
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 

@@ -22,7 +22,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClockSweep {
 
-    /** The result of {@link #evictToLimit}. */
+    /**
+     * The result of {@link #evictToLimit}.
+     *
+     * @param hadNothingToEvict the cache is too large, and no block could go
+     * @param failedForSource too few blocks could go, and the source has refused a comparison
+     */
     record Outcome(boolean hadNothingToEvict, boolean failedForSource) {}
 
     /** Changed blocks are compared with the source this many at a time, so that they share a round trip. */
@@ -64,7 +69,14 @@ final class ClockSweep {
     private long givenBack;
 
     /** @param closed tells whether the agent has been closed, which ends a sweep */
-    ClockSweep(Path pgdata, Path shared, PresenceMap map, SwitchableSource source, CacheStatistics statistics, ReadThroughSettings settings, BooleanSupplier closed) {
+    ClockSweep(
+            Path pgdata,
+            Path shared,
+            PresenceMap map,
+            SwitchableSource source,
+            CacheStatistics statistics,
+            ReadThroughSettings settings,
+            BooleanSupplier closed) {
         long shareBlocks = settings.cacheLimit() / RelationFile.BLOCK;
         this.map = map;
         this.source = source;
@@ -151,7 +163,8 @@ final class ClockSweep {
             boolean tooFew = excess - evicted > limit.stepBlocks();
             fellShort = tooFew;
             Lsn end = source.end();
-            outgrownSource = tooFew && !limit.isLifted() && end != null && comparison.hasManyNewerThan(end) ? end : null;
+            outgrownSource =
+                    tooFew && !limit.isLifted() && end != null && comparison.hasManyNewerThan(end) ? end : null;
             return new Outcome(full && evicted == 0, comparison.takeFailure() && tooFew);
         }
     }
@@ -174,7 +187,8 @@ final class ClockSweep {
 
     /** Borrowed space must be free at short notice, but a dirty block can go only after a read of the source. */
     void markCleanBeyondShare() throws IOException {
-        long dirty = limit.limitBlocks() > limit.shareBlocks() ? statistics.recount().dirtyBlocks() : 0;
+        long dirty =
+                limit.limitBlocks() > limit.shareBlocks() ? statistics.recount().dirtyBlocks() : 0;
         if (dirty > limit.shareBlocks()) {
             sweep(Pass.MARK_CLEAN, dirty - limit.shareBlocks() + limit.stepBlocks(), file -> new BitSet());
             statistics.recount();
@@ -203,8 +217,7 @@ final class ClockSweep {
             for (int seen = 0;
                     seen < 2 * map.files() + 1 && done < blocks && !closed.getAsBoolean() && !limit.isLifted();
                     seen++) {
-                done += sweepPiece(
-                        pass, new Piece(file, 0, PresenceMap.SEGMENT_BLOCKS), blocks - done, spared);
+                done += sweepPiece(pass, new Piece(file, 0, PresenceMap.SEGMENT_BLOCKS), blocks - done, spared);
                 if (done < blocks) {
                     file = (file + 1) % Math.max(1, map.files());
                 }
@@ -214,8 +227,7 @@ final class ClockSweep {
         }
     }
 
-    private long sweepLargeScans(Pass pass, long blocks, IntFunction<BitSet> spared)
-            throws IOException {
+    private long sweepLargeScans(Pass pass, long blocks, IntFunction<BitSet> spared) throws IOException {
         long done = 0;
         while (done < blocks) {
             Optional<Piece> passed = largeScans.takePassed(blocks - done);
@@ -227,8 +239,7 @@ final class ClockSweep {
         return done;
     }
 
-    private long sweepPiece(Pass pass, Piece piece, long most, IntFunction<BitSet> spared)
-            throws IOException {
+    private long sweepPiece(Pass pass, Piece piece, long most, IntFunction<BitSet> spared) throws IOException {
         int file = piece.file();
         if (file >= map.files() || map.place(file) != PresenceMap.HERE || map.isSlru(file)) {
             return 0;

@@ -1,6 +1,5 @@
 package io.spg99.storage.readthrough;
 
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +52,13 @@ final class Evictor {
     private volatile long dirtyAfterMarking;
 
     /** @param closed tells whether the agent has been closed, after which no eviction begins */
-    Evictor(Path pgdata, PresenceMap map, CacheStatistics statistics, ClockSweep sweep, Duration firstPause, BooleanSupplier closed) {
+    Evictor(
+            Path pgdata,
+            PresenceMap map,
+            CacheStatistics statistics,
+            ClockSweep sweep,
+            Duration firstPause,
+            BooleanSupplier closed) {
         this.pgdata = pgdata;
         this.map = map;
         this.statistics = statistics;

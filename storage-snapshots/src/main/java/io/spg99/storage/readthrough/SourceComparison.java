@@ -54,7 +54,13 @@ final class SourceComparison {
     /** True from a request that the source has refused until {@link #takeFailure}. */
     private boolean sourceFailed;
 
-    SourceComparison(Path pgdata, PresenceMap map, SwitchableSource source, CacheLimit limit, BlockRemover remover, Duration attemptLimit) {
+    SourceComparison(
+            Path pgdata,
+            PresenceMap map,
+            SwitchableSource source,
+            CacheLimit limit,
+            BlockRemover remover,
+            Duration attemptLimit) {
         this.pgdata = pgdata;
         this.map = map;
         this.source = source;
@@ -157,8 +163,7 @@ final class SourceComparison {
     }
 
     /** Takes the source's copy of the piece from {@code reply}, and deals with the blocks that are the same locally. */
-    private long releaseSame(boolean evict, Piece piece, FileChannel channel, ByteBuffer reply)
-            throws IOException {
+    private long releaseSame(boolean evict, Piece piece, FileChannel channel, ByteBuffer reply) throws IOException {
         byte[] ours = new byte[RelationFile.BLOCK];
         byte[] theirs = new byte[piece.count() * RelationFile.BLOCK];
         reply.get(theirs);
@@ -213,7 +218,8 @@ final class SourceComparison {
     }
 
     /** Returns empty if the source did not deliver the blocks. */
-    private Optional<ByteBuffer> await(List<Piece> request, CompletableFuture<ByteBuffer> reply, WhileWaiting meanwhile) throws IOException {
+    private Optional<ByteBuffer> await(List<Piece> request, CompletableFuture<ByteBuffer> reply, WhileWaiting meanwhile)
+            throws IOException {
         int file = request.getFirst().file();
         int first = request.getFirst().first();
         try {

@@ -29,7 +29,7 @@ final class BodyWriter {
     }
 
     void fixed(long value) {
-        append(LayerFormat.buffer(Long.BYTES).putLong(value).array());
+        append(SnapshotBytes.buffer(Long.BYTES).putLong(value).array());
     }
 
     void bytes(byte[] value) {

@@ -19,10 +19,10 @@ final class Frames {
     }
 
     static byte[] withHeader(int magic, int version, byte[] body) {
-        return LayerFormat.buffer(HEADER + body.length)
+        return SnapshotBytes.buffer(HEADER + body.length)
                 .putInt(magic)
                 .putInt(version)
-                .putInt(LayerFormat.crc(body, 0, body.length))
+                .putInt(SnapshotBytes.crc(body, 0, body.length))
                 .put(body)
                 .array();
     }
@@ -34,7 +34,7 @@ final class Frames {
         if (stored.length < HEADER || header.getInt() != magic || header.getInt() != version) {
             throw new CorruptSnapshotException(key, unknown);
         }
-        if (header.getInt() != LayerFormat.crc(stored, HEADER, stored.length - HEADER)) {
+        if (header.getInt() != SnapshotBytes.crc(stored, HEADER, stored.length - HEADER)) {
             throw new CorruptSnapshotException(key, "its checksum is wrong");
         }
     }

@@ -80,7 +80,7 @@ final class LayerCopy {
             offsets[group] = range.offset();
             offsets[group + 1] = range.end();
             byte[] stored = stored(group);
-            checksums[group] = LayerFormat.crc(stored, 0, stored.length);
+            checksums[group] = SnapshotBytes.crc(stored, 0, stored.length);
             verified.set(group, index.matches(group, stored));
             if (decompresses && verified.get(group)) {
                 findAbsent(group, stored);
@@ -107,7 +107,7 @@ final class LayerCopy {
             }
             byte[] stored = found.get();
             offsets[group + 1] = offsets[group] + stored.length;
-            checksums[group] = LayerFormat.crc(stored, 0, stored.length);
+            checksums[group] = SnapshotBytes.crc(stored, 0, stored.length);
             afterGroups = offsets[group + 1];
             boolean matches = entryEnd <= entries.limit()
                     && LayerFormat.agree(checksums[group], entries.getInt(entryEnd - Integer.BYTES));
@@ -220,7 +220,7 @@ final class LayerCopy {
     byte[] blocks(int group) throws IOException {
         byte[] stored = stored(group);
         // A cache may have dropped or replaced a chunk since the group was checked.
-        if (stored.length == 0 || LayerFormat.crc(stored, 0, stored.length) != checksums[group]) {
+        if (stored.length == 0 || SnapshotBytes.crc(stored, 0, stored.length) != checksums[group]) {
             throw new IOException("a copy of a layer has changed while it was read: object=" + layer.key());
         }
         return decompress(group, stored);

@@ -74,13 +74,9 @@ final class LayerFormat {
         return Math.addExact(Math.multiplyExact(groups(blocks), INDEX_ENTRY), FOOTER);
     }
 
-    static ByteBuffer buffer(int size) {
-        return ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
-    }
-
     static byte[] header(UUID timeline) {
         // The id's digits in their own order.
-        return buffer(HEADER)
+        return SnapshotBytes.buffer(HEADER)
                 .putInt(MAGIC)
                 .putInt(VERSION)
                 .putLong(Long.reverseBytes(timeline.getMostSignificantBits()))
@@ -90,13 +86,15 @@ final class LayerFormat {
 
     /** Returns the footer of a layer with this header and this index. */
     static byte[] footer(byte[] header, byte[] index, int blocks) {
-        byte[] counts =
-                buffer(2 * Integer.BYTES).putInt(blocks).putInt(groups(blocks)).array();
+        byte[] counts = SnapshotBytes.buffer(2 * Integer.BYTES)
+                .putInt(blocks)
+                .putInt(groups(blocks))
+                .array();
         CRC32C crc = new CRC32C();
         crc.update(header);
         crc.update(index);
         crc.update(counts);
-        return buffer(FOOTER)
+        return SnapshotBytes.buffer(FOOTER)
                 .put(counts)
                 .putInt((int) crc.getValue())
                 .putInt(MAGIC)
@@ -112,7 +110,7 @@ final class LayerFormat {
         }
         if (extra >= TRAILER) {
             CRC32C crc = new CRC32C();
-            crc.update(buffer(Integer.BYTES).putInt(group).array());
+            crc.update(SnapshotBytes.buffer(Integer.BYTES).putInt(group).array());
             crc.update(frame);
             stored.putInt((int) crc.getValue());
         }
@@ -126,11 +124,5 @@ final class LayerFormat {
 
     static boolean isZeros(byte[] blocks, int offset) {
         return Arrays.equals(blocks, offset, offset + Blocks.SIZE, ZEROS, 0, Blocks.SIZE);
-    }
-
-    static int crc(byte[] bytes, int offset, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, offset, length);
-        return (int) crc.getValue();
     }
 }

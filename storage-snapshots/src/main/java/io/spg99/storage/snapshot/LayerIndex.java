@@ -101,7 +101,7 @@ final class LayerIndex implements IndexCache.Entry {
     /** Returns whether these are the stored bytes of a group. */
     boolean matches(int group, byte[] stored) {
         return stored.length == range(group, group).length()
-                && LayerFormat.agree(LayerFormat.crc(stored, 0, stored.length), checksums[group]);
+                && LayerFormat.agree(SnapshotBytes.crc(stored, 0, stored.length), checksums[group]);
     }
 
     /**
@@ -114,7 +114,7 @@ final class LayerIndex implements IndexCache.Entry {
             throws CorruptSnapshotException {
         int offset = (int) (offsets[group] - start);
         int length = (int) (offsets[group + 1] - offsets[group]);
-        if (!LayerFormat.agree(LayerFormat.crc(stored, offset, length), checksums[group])) {
+        if (!LayerFormat.agree(SnapshotBytes.crc(stored, offset, length), checksums[group])) {
             throw new CorruptSnapshotException(key, "group=" + group + " has a wrong checksum");
         }
         int expected = blocksIn(group) * Blocks.SIZE;

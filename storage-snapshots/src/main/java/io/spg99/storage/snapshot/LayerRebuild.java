@@ -246,7 +246,7 @@ public final class LayerRebuild {
             out.write(header);
             for (int group = 0; group < groups; group++) {
                 byte[] stored = LayerFormat.stored(group, in.readNBytes(lengths[group]), padding[group]);
-                int checksum = LayerFormat.crc(stored, 0, stored.length);
+                int checksum = SnapshotBytes.crc(stored, 0, stored.length);
                 index.putInt(stored.length)
                         .putInt(incomplete.get(group) ? checksum ^ LayerFormat.INCOMPLETE : checksum);
                 out.write(stored);

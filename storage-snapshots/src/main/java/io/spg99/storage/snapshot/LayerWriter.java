@@ -134,7 +134,7 @@ final class LayerWriter implements Closeable {
             byte[] stored = LayerFormat.stored(index.size() / LayerFormat.INDEX_ENTRY, frame, LayerFormat.TRAILER);
             out.write(stored);
             ByteBuffer entry = ByteBuffer.allocate(LayerFormat.INDEX_ENTRY).order(ByteOrder.LITTLE_ENDIAN);
-            entry.putInt(stored.length).putInt(LayerFormat.crc(stored, 0, stored.length));
+            entry.putInt(stored.length).putInt(SnapshotBytes.crc(stored, 0, stored.length));
             index.write(entry.array());
             written += stored.length;
         }

@@ -81,7 +81,7 @@ final class ManifestCodec {
                     "manifest is too long to be read again: version=" + version + " bytes=" + body.length);
         }
         byte[] compressed = Zstd.compress(body, LEVEL);
-        byte[] stored = LayerFormat.buffer(HEADER + compressed.length)
+        byte[] stored = SnapshotBytes.buffer(HEADER + compressed.length)
                 .putInt(MAGIC)
                 .putInt(version)
                 .putInt(body.length)

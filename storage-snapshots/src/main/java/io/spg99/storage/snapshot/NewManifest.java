@@ -90,7 +90,7 @@ final class NewManifest {
         int offset = append(encoded);
         // The object's final length replaces this one in finish().
         TableObject object = new TableObject(tablesName, tables.size(), Optional.empty());
-        int checksum = LayerFormat.crc(encoded, 0, encoded.length);
+        int checksum = SnapshotBytes.crc(encoded, 0, encoded.length);
         SnapshotFile file = new SnapshotFile(
                 path,
                 size,
@@ -119,7 +119,7 @@ final class NewManifest {
     private int append(byte[] table) {
         if (tables.size() == 0) {
             tablesName = names.get();
-            tables.writeBytes(LayerFormat.buffer(TableObject.HEADER)
+            tables.writeBytes(SnapshotBytes.buffer(TableObject.HEADER)
                     .putInt(TableObject.MAGIC)
                     .putInt(TableObject.VERSION)
                     .array());

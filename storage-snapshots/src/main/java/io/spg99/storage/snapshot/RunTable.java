@@ -48,7 +48,7 @@ final class RunTable implements IndexCache.Entry {
 
         @Override
         public RunTable decode(byte[] stored) throws CorruptSnapshotException {
-            if (LayerFormat.crc(stored, 0, stored.length) != checksum) {
+            if (SnapshotBytes.crc(stored, 0, stored.length) != checksum) {
                 throw new CorruptSnapshotException(
                         range.key(), "the run table at offset=" + range.offset() + " has a wrong checksum");
             }

@@ -62,8 +62,8 @@ final class RunTableRebuild {
             runs.add(1, layerOf[block], positionOf[block]);
         }
         return Optional.of(RunTable.encode(runs.finish(), layers))
-                .filter(found ->
-                        found.length == table.length() && LayerFormat.crc(found, 0, found.length) == table.checksum());
+                .filter(found -> found.length == table.length()
+                        && SnapshotBytes.crc(found, 0, found.length) == table.checksum());
     }
 
     private static UUID digest(byte[] bytes, int offset) {

@@ -109,7 +109,7 @@ public final class SnapshotCopy {
                 .filter(table -> table.object().equals(object))
                 .toList();
         for (StoredTable table : tables) {
-            requireIntact(key, table.checksum() == LayerFormat.crc(content, table.offset(), table.length()));
+            requireIntact(key, table.checksum() == SnapshotBytes.crc(content, table.offset(), table.length()));
         }
         store.putTables(name, content);
         return new TableObject(name, object.bytes(), Optional.empty());
@@ -145,7 +145,7 @@ public final class SnapshotCopy {
     }
 
     private void copyGroups(String key, byte[] index, OutputStream out) throws IOException {
-        ByteBuffer entries = LayerFormat.buffer(index.length).put(index).flip();
+        ByteBuffer entries = SnapshotBytes.buffer(index.length).put(index).flip();
         long offset = LayerFormat.HEADER;
         while (entries.hasRemaining()) {
             int count = Math.min(GROUPS_AT_ONCE, entries.remaining() / LayerFormat.INDEX_ENTRY);
@@ -156,7 +156,7 @@ public final class SnapshotCopy {
             int at = 0;
             for (int i = 0; i < count; i++) {
                 int length = entries.getInt();
-                requireIntact(key, entries.getInt() == LayerFormat.crc(groups, at, length));
+                requireIntact(key, entries.getInt() == SnapshotBytes.crc(groups, at, length));
                 at += length;
             }
             out.write(groups);

@@ -18,7 +18,7 @@ public final class StoredTables {
     /** @param files the paths of those whose table cannot be read */
     public record Fault(String problem, List<String> files) {}
 
-    private static final byte[] HEADER = LayerFormat.buffer(TableObject.HEADER)
+    private static final byte[] HEADER = SnapshotBytes.buffer(TableObject.HEADER)
             .putInt(TableObject.MAGIC)
             .putInt(TableObject.VERSION)
             .array();
@@ -94,7 +94,7 @@ public final class StoredTables {
 
     private static boolean hasTable(byte[] content, SnapshotFile file) {
         StoredTable table = file.table().orElseThrow();
-        return LayerFormat.crc(content, table.offset(), table.length()) == table.checksum();
+        return SnapshotBytes.crc(content, table.offset(), table.length()) == table.checksum();
     }
 
     /**

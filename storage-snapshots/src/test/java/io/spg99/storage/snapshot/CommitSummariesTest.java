@@ -127,9 +127,9 @@ class CommitSummariesTest {
             int from = random.nextInt(body.length);
             Arrays.fill(body, from, Math.min(body.length, from + 1 + random.nextInt(9)), (byte) random.nextInt());
             byte[] frame = Zstd.compress(body);
-            byte[] mutated = LayerFormat.buffer(12 + frame.length)
+            byte[] mutated = SnapshotBytes.buffer(12 + frame.length)
                     .put(stored, 0, 8)
-                    .putInt(LayerFormat.crc(frame, 0, frame.length))
+                    .putInt(SnapshotBytes.crc(frame, 0, frame.length))
                     .put(frame)
                     .array();
             try {

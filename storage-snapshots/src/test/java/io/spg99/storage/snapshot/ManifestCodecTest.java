@@ -117,11 +117,11 @@ class ManifestCodecTest {
             byte[] body = new byte[random.nextInt(200)];
             random.nextBytes(body);
             byte[] compressed = com.github.luben.zstd.Zstd.compress(body);
-            byte[] bytes = LayerFormat.buffer(16 + compressed.length)
+            byte[] bytes = SnapshotBytes.buffer(16 + compressed.length)
                     .putInt(0x4D475053)
                     .putInt(1)
                     .putInt(body.length)
-                    .putInt(LayerFormat.crc(compressed, 0, compressed.length))
+                    .putInt(SnapshotBytes.crc(compressed, 0, compressed.length))
                     .put(compressed)
                     .array();
             assertThrows(CorruptSnapshotException.class, () -> decode(bytes));

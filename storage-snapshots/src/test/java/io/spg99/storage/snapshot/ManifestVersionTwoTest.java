@@ -129,10 +129,10 @@ class ManifestVersionTwoTest {
         for (int i = 0; i < 5_000; i++) {
             byte[] changed = mutated(body, random);
             byte[] compressed = Zstd.compress(changed);
-            byte[] bytes = LayerFormat.buffer(16 + compressed.length)
+            byte[] bytes = SnapshotBytes.buffer(16 + compressed.length)
                     .put(stored, 0, 8)
                     .putInt(changed.length)
-                    .putInt(LayerFormat.crc(compressed, 0, compressed.length))
+                    .putInt(SnapshotBytes.crc(compressed, 0, compressed.length))
                     .put(compressed)
                     .array();
             Manifest manifest;
@@ -184,6 +184,6 @@ class ManifestVersionTwoTest {
 
     private static RunTable.Source source(byte[] stored, int runs) {
         return new RunTable.Source(
-                new ObjectRange("x", 8, stored.length), LayerFormat.crc(stored, 0, stored.length), runs, 20, 2);
+                new ObjectRange("x", 8, stored.length), SnapshotBytes.crc(stored, 0, stored.length), runs, 20, 2);
     }
 }

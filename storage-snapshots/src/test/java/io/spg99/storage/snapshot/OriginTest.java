@@ -154,9 +154,9 @@ class OriginTest {
             byte[] changed = body.clone();
             changed[random.nextInt(changed.length)] = (byte) random.nextInt();
             byte[] compressed = Zstd.compress(changed);
-            byte[] stored = LayerFormat.buffer(HEADER + compressed.length)
+            byte[] stored = SnapshotBytes.buffer(HEADER + compressed.length)
                     .put(bytes, 0, HEADER - Integer.BYTES)
-                    .putInt(LayerFormat.crc(compressed, 0, compressed.length))
+                    .putInt(SnapshotBytes.crc(compressed, 0, compressed.length))
                     .put(compressed)
                     .array();
             try {

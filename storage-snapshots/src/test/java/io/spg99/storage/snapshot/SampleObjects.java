@@ -30,7 +30,7 @@ public final class SampleObjects {
 
     /** Stores an object of run tables and its twin, and returns the file that uses it. The table cannot be decoded. */
     public static SnapshotFile putTables(ObjectStore objects, TimelineId timeline, String name) throws IOException {
-        byte[] content = LayerFormat.buffer(TableObject.HEADER + TABLE_BYTES)
+        byte[] content = SnapshotBytes.buffer(TableObject.HEADER + TABLE_BYTES)
                 .putInt(TableObject.MAGIC)
                 .putInt(TableObject.VERSION)
                 .put(noise(name, TABLE_BYTES))
@@ -43,7 +43,7 @@ public final class SampleObjects {
                         new TableObject(name, content.length, Optional.empty()),
                         TableObject.HEADER,
                         TABLE_BYTES,
-                        LayerFormat.crc(content, TableObject.HEADER, TABLE_BYTES),
+                        SnapshotBytes.crc(content, TableObject.HEADER, TABLE_BYTES),
                         1,
                         0,
                         LayerSet.of(new BitSet())));

@@ -19,6 +19,8 @@ public record WalCheckpoints(Lsn last, Lsn lastEnd, Lsn previous) {
 
     /** Returns the checkpoints of this stretch and another, which may overlap it but does not end earlier. */
     public WalCheckpoints followedBy(WalCheckpoints later) {
-        return later.last.isAfter(last) ? new WalCheckpoints(later.last, later.lastEnd, Lsn.max(last, later.previous)) : this;
+        return later.last.isAfter(last)
+                ? new WalCheckpoints(later.last, later.lastEnd, Lsn.max(last, later.previous))
+                : this;
     }
 }

@@ -1,7 +1,7 @@
 package io.spg99.nodes.pageserver.commit;
 
-import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
+import static io.spg99.nodes.safekeeper.log.FakeTimelines.baseOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -183,7 +183,11 @@ class TimelineLogTest {
         FakeWal next = wal.branch(3);
         log.promise(3, OWNER, false);
         log.establish(
-                3, OWNER, next.history().upTo(wal.end()), wal.end(), baseOf(next).start());
+                3,
+                OWNER,
+                next.history().upTo(wal.end()),
+                wal.end(),
+                baseOf(next).start());
         log.follow(3);
         assertFalse(log.isFull(MOST), "before its first byte");
         fill(next, 1);
@@ -225,7 +229,8 @@ class TimelineLogTest {
         Lsn end = wal.end();
         assertThrows(
                 SupersededException.class,
-                () -> again.establish(2, ANOTHER, wal.history(), end, baseOf(wal).start()));
+                () -> again.establish(
+                        2, ANOTHER, wal.history(), end, baseOf(wal).start()));
         assertEquals(
                 end, again.establish(2, OWNER, wal.history(), end, baseOf(wal).start()));
         assertFalse(refused(again, 2, OWNER).taken(), "it is the owner's own, and begun");
@@ -321,8 +326,8 @@ class TimelineLogTest {
         FakeWal ahead = wal.records(new Random(2), 100).branch(3).records(new Random(3), 200);
 
         log.promise(4, OWNER, false);
-        Lsn from =
-                log.establish(4, OWNER, ahead.history(), ahead.end(), baseOf(wal).start());
+        Lsn from = log.establish(
+                4, OWNER, ahead.history(), ahead.end(), baseOf(wal).start());
         assertEquals(lagging, from);
         append(log, 4, ahead, from, ahead.end());
         log.flush();
@@ -690,7 +695,8 @@ class TimelineLogTest {
                 assertTrue(!view.flushed().isBefore(acknowledged), "seed=" + seed);
                 Lsn end = view.flushed();
                 acknowledged = end;
-                log.establish(generation, OWNER, view.history(), end, baseOf(wal).start());
+                log.establish(
+                        generation, OWNER, view.history(), end, baseOf(wal).start());
                 if (random.nextInt(4) == 0) {
                     log.tidy(true);
                 }

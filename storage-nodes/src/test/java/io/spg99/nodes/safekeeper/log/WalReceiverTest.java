@@ -45,7 +45,8 @@ class WalReceiverTest implements Threads {
     void halfARecordArrives() throws IOException {
         log = TimelineLog.create(new CrashingDisk(new Random(1)), baseOf(wal));
         log.promise(2, 7, false);
-        log.establish(2, 7, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
+        log.establish(
+                2, 7, baseOf(wal).history(), baseOf(wal).end(), baseOf(wal).start());
         wal.record(new byte[20_000], 0x20);
         half = baseOf(wal).end().plus(10_000);
         stream.add(new ReplicationMessage.Wal(

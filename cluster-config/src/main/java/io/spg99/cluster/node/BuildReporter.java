@@ -1,11 +1,13 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.health.HealthReporter;
 import io.spg99.compute.job.CronExtension;
 import io.spg99.lifecycle.operation.NodeBuilds;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -21,58 +23,56 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs on each compute node and Pageserver, and tells a control node its PostgreSQL builds. It has no state. */
+/**
+ * The question for the PostgreSQL builds of each compute node and Pageserver, which their {@link HealthReporter}s answer.
+ * A node reads its directories for each answer, so that a build counts as soon as an operator has added it.
+ */
 final class BuildReporter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BuildReporter.class);
 
-    /** Enough for the names of about 800 extensions. One message carries those of all builds. */
+    /** This is enough for the names of about 800 extensions. One message carries those of all builds. */
     private static final int EXTENSION_BYTES = 10_000;
 
-    private static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-build-reporter");
+    static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-build-reporter");
 
     /** A node first copies a build that was just added. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
 
-    record Request(ActorRef<Report> replyTo) implements NodeMessage {}
+    record Request(ActorRef<Report> replyTo) implements HealthReporter.Question, NodeMessage {
+
+        @Override
+        public void answer(HealthReporter.Sources node) {
+            var _ = Blocking.run(
+                            node.blocking(),
+                            () -> new NodeBuilds(
+                                    node.name(),
+                                    node.pageserver(),
+                                    read(node.builds().get())))
+                    .thenAccept(builds -> replyTo.tell(new Report(builds)))
+                    .exceptionally(failure -> {
+                        LOG.warn(
+                                "cannot list the PostgreSQL builds of this node: {}",
+                                String.valueOf(failure.getCause()));
+                        return null;
+                    });
+        }
+    }
 
     record Report(NodeBuilds builds) implements NodeMessage {}
 
     private BuildReporter() {}
-
-    static Behavior<Request> create(NodeContext node) {
-        return Behaviors.setup(context -> {
-            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
-            return Behaviors.receiveMessage(request -> {
-                node.resources().blocking().execute(() -> answer(node, request));
-                return Behaviors.same();
-            });
-        });
-    }
 
     static CompletionStage<Stream<NodeBuilds>> askAll(ActorSystem<?> system) {
         return Reporters.<Request, Report>askAll(system, KEY, Request::new, ANSWER_LIMIT)
                 .thenApply(all -> all.map(Report::builds).sorted(Comparator.comparing(NodeBuilds::node)));
     }
 
-    private static void answer(NodeContext node, Request request) {
-        NodeSettings settings = node.settings();
-        try {
-            List<NodeBuilds.Build> builds = read(node.resources().storage().builds());
-            request.replyTo().tell(new Report(new NodeBuilds(settings.name(), settings.has(Role.PAGESERVER), builds)));
-        } catch (IOException e) {
-            LOG.warn("cannot list the PostgreSQL builds of this node: {}", e.toString());
-        }
-    }
-
-    /** Blocks. */
+    /** Blocks while it reads the builds' directories. */
     static List<NodeBuilds.Build> read(PostgresBuilds installed) throws IOException {
         Set<String> names = new LinkedHashSet<>();
         PostgresMajor.ALL.forEach(

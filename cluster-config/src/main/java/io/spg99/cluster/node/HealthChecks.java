@@ -41,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
@@ -60,6 +61,7 @@ final class HealthChecks {
     private final SafekeeperRole safekeepers;
     private final SafekeeperGroups groups;
     private final Drain drain;
+    private final CompletableFuture<?> storageOpen = new CompletableFuture<>();
     private final ActorFaults actors;
 
     /** Present on a control node. */
@@ -111,7 +113,7 @@ final class HealthChecks {
                 node.resources()::largestOnDisk);
         cluster.ifPresent(result -> check.noteSavedKeys(result::savedBucketKeys));
         ActorRef<HealthReporter.Message> reporter = node.spawn(
-                HealthReporter.create(check::othersUseObjectStorage, () -> !started),
+                HealthReporter.create(check::othersUseObjectStorage, () -> !started, sources()),
                 "health-reporter",
                 OnFailure.RESTART);
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
@@ -126,6 +128,22 @@ final class HealthChecks {
                 },
                 this::onHanging);
         node.system().getWhenTerminated().whenComplete((done, failure) -> check.close());
+        var _ = storageOpen.thenRun(() -> Reporters.offer(node.system(), reporter));
+    }
+
+    /** The control nodes can ask this node for its storage figures and builds from now on. */
+    void onStorageOpen() {
+        storageOpen.complete(null);
+    }
+
+    private HealthReporter.Sources sources() {
+        NodeResources resources = node.resources();
+        return new HealthReporter.Sources(
+                settings.name(),
+                settings.has(Role.PAGESERVER),
+                resources.meters(),
+                () -> resources.storage().builds(),
+                resources.blocking());
     }
 
     private List<Fault> noticedFaults(StartFileWatch files) {

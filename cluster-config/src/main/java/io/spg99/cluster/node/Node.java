@@ -184,11 +184,7 @@ public final class Node {
                 ? Optional.of(ComputeRole.start(context, discovery, gaps))
                 : Optional.empty();
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
-            context.spawn(
-                    StorageReporter.create(settings.name(), context.resources().meters()),
-                    "storage-reporter",
-                    OnFailure.RESTART);
-            context.spawn(BuildReporter.create(context), "build-reporter", OnFailure.RESTART);
+            health.onStorageOpen();
         }
         if (settings.has(Role.COMPUTE)
                 && (!tls || ObjectStorage.bucket(context.config()).isPresent())) {

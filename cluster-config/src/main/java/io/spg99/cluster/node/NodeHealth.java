@@ -109,6 +109,10 @@ final class NodeHealth implements Health {
                         system.executionContext());
     }
 
+    void onStorageOpen() {
+        checks.onStorageOpen();
+    }
+
     /** All roles of the node are running. */
     void onStarted() {
         started = true;

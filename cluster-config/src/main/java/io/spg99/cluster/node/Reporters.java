@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.cluster.health.HealthReporter;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -12,10 +13,16 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
-/** Asks the actors that report on their nodes. */
+/** Finds the {@link HealthReporter}s that take questions, and asks them. */
 final class Reporters {
 
     private Reporters() {}
+
+    /** Lets the control nodes ask this node's reporter. Only a node whose storage is open can answer. */
+    static void offer(ActorSystem<?> system, ActorRef<HealthReporter.Message> reporter) {
+        system.receptionist().tell(Receptionist.register(StorageReporter.KEY, reporter.narrow()));
+        system.receptionist().tell(Receptionist.register(BuildReporter.KEY, reporter.narrow()));
+    }
 
     /** Returns the answers that arrive within the limit. */
     static <Q, A> CompletionStage<Stream<A>> askAll(

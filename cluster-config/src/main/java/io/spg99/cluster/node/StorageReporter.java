@@ -4,50 +4,56 @@ import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Statistic;
 import io.micrometer.core.instrument.Timer;
+import io.spg99.cluster.health.HealthReporter;
 import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
 import io.spg99.lifecycle.http.ComputeDisk;
+import io.spg99.storage.thread.Blocking;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs on each node that uses object storage, and reports that node's metrics of the page cache, page reads and bucket
- * requests to a control node. It has no state.
+ * The question for the page cache, the page reads and the bucket requests of each node that uses object storage. Their
+ * {@link HealthReporter}s answer it from the nodes' metrics.
  */
 final class StorageReporter {
 
-    private static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-storage-reporter");
+    static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-storage-reporter");
 
     /** A person waits for the answer, so a node that is slower is left out. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
 
-    record Request(ActorRef<Report> replyTo) implements NodeMessage {}
+    /** One gauge asks a disk, and the Console asks again and again. A disk that hangs must hold up no other work. */
+    private static final Executor READER = Blocking.pool(
+            1,
+            Duration.ofSeconds(30),
+            1000,
+            Thread.ofPlatform().daemon().name("storage-figures").factory());
+
+    record Request(ActorRef<Report> replyTo) implements HealthReporter.Question, NodeMessage {
+
+        @Override
+        public void answer(HealthReporter.Sources node) {
+            var _ = Blocking.run(
+                            READER,
+                            () -> new Report(read(node.name(), node.meters()), disk(node.name(), node.meters())))
+                    .thenAccept(replyTo::tell);
+        }
+    }
 
     /** @param disk null if the node runs no databases */
     record Report(NodeStorage storage, @Nullable ComputeDisk disk) implements NodeMessage {}
 
     private StorageReporter() {}
-
-    static Behavior<Request> create(String node, MeterRegistry meters) {
-        return Behaviors.setup(context -> {
-            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
-            return Behaviors.receiveMessage(request -> {
-                request.replyTo().tell(new Report(read(node, meters), disk(node, meters)));
-                return Behaviors.same();
-            });
-        });
-    }
 
     static CompletionStage<List<NodeStorage>> askAll(ActorSystem<?> system) {
         return reports(system).thenApply(all -> all.map(Report::storage).toList());
@@ -59,7 +65,7 @@ final class StorageReporter {
                         all.flatMap(report -> Stream.ofNullable(report.disk())).toList());
     }
 
-    /** The reports of all nodes that answer in time, by name. */
+    /** Returns the reports of all nodes that answer in time, sorted by name. */
     private static CompletionStage<Stream<Report>> reports(ActorSystem<?> system) {
         return Reporters.<Request, Report>askAll(system, KEY, Request::new, ANSWER_LIMIT)
                 .thenApply(all -> all.sorted(
@@ -91,7 +97,7 @@ final class StorageReporter {
                 count(meters, "spg99.object.storage.requests"));
     }
 
-    /** The sum of all counters or gauges that match, or of the counts of such timers; 0 if there is none. */
+    /** Returns the sum of all counters or gauges that match, or of the counts of such timers, or 0 if there is none. */
     private static long count(MeterRegistry meters, String name, String... tags) {
         return (long) meters.find(name).tags(tags).meters().stream()
                 .flatMap(meter -> StreamSupport.stream(meter.measure().spliterator(), false))

@@ -1,8 +1,10 @@
 package io.spg99.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.health.ClusterHealth;
@@ -14,14 +16,24 @@ import io.spg99.cluster.health.NodeReport;
 import io.spg99.cluster.health.NodeReport.Storage;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
+import io.spg99.lifecycle.http.ComputeDisk;
 import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.lifecycle.operation.NodeBuilds;
+import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.testing.TestServers;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -33,8 +45,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Health reports and their answers on the way between two members. */
+/** Tests the reports, questions and answers that travel between two members. */
 class HealthReportsTest {
 
     private static final List<CertificateFigures> CERTIFICATES =
@@ -46,6 +59,8 @@ class HealthReportsTest {
                 pekko.coordinated-shutdown.run-by-actor-system-terminate = off
                 pekko.coordinated-shutdown.terminate-actor-system = off
                 """));
+
+    private final CompletableFuture<PostgresBuilds> builds = new CompletableFuture<>();
 
     private static HealthReporter.Examined examined(int member, Storage storage, Fault... faults) {
         return new HealthReporter.Examined(new NodeReport(
@@ -64,6 +79,59 @@ class HealthReportsTest {
                 null,
                 0,
                 NodeReport.Keys.NONE));
+    }
+
+    private HealthReporter.Sources sources(String name, MeterRegistry meters) {
+        return new HealthReporter.Sources(name, true, meters, builds::join, Thread.ofVirtual()::start);
+    }
+
+    @Test
+    void givenANodeWhoseBuildsCannotBeReadYet_thenItsReporterAnswersForItsStorage_andLaterForItsBuilds(
+            @TempDir Path directory) throws IOException {
+        ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
+        ActorSystem<Void> compute = cluster.join(Role.COMPUTE, Behaviors.empty());
+        MeterRegistry meters = new SimpleMeterRegistry();
+        meters.counter("spg99.object.storage.requests").increment(3);
+        Gauge.builder("spg99.read.through.disk.free.bytes", () -> 7).register(meters);
+        Reporters.offer(
+                compute,
+                compute.systemActorOf(
+                        HealthReporter.create(() -> {}, () -> false, sources("db2", meters)),
+                        "reporter",
+                        Props.empty()));
+        Callable<List<NodeBuilds>> askBuilds =
+                () -> BuildReporter.askAll(control).toCompletableFuture().join().toList();
+
+        Awaitility.await("the question for the builds").until(() -> {
+            var _ = BuildReporter.askAll(control);
+            return builds.getNumberOfDependents() > 0;
+        });
+        Awaitility.await("the storage")
+                .until(
+                        () -> StorageReporter.askAll(control)
+                                .toCompletableFuture()
+                                .join(),
+                        List.of(new NodeStorage("db2", 0, 0, 0, 0, 0, 0, 0, 0, 3))::equals);
+        Awaitility.await("the disk")
+                .until(
+                        () -> StorageReporter.askDisks(control)
+                                .toCompletableFuture()
+                                .join(),
+                        List.of(new ComputeDisk("db2", 7, 0, 0))::equals);
+
+        TestServers servers = TestServers.shared();
+        builds.complete(new PostgresBuilds(
+                servers.bundled(),
+                servers::bundled,
+                new BuildDirectories(List.of(directory)),
+                directory,
+                servers.user()));
+        NodeBuilds answer = Awaitility.await("the builds")
+                .until(askBuilds, all -> !all.isEmpty())
+                .getFirst();
+        assertEquals("db2", answer.node());
+        assertTrue(answer.pageserver());
+        assertTrue(answer.builds().getFirst().extensions().contains("plpgsql"), answer.toString());
     }
 
     @Test
@@ -111,11 +179,16 @@ class HealthReportsTest {
                 100,
                 InstantSource.fixed(Instant.EPOCH));
         control.systemActorOf(HealthCollector.create(ports), "collector", Props.empty());
-        control.systemActorOf(HealthReporter.create(() -> {}, () -> false), "reporter", Props.empty())
+        control.systemActorOf(
+                        HealthReporter.create(() -> {}, () -> false, sources("db1", new SimpleMeterRegistry())),
+                        "reporter",
+                        Props.empty())
                 .tell(examined(1, Storage.OK));
         AtomicBoolean told = new AtomicBoolean();
         ActorRef<HealthReporter.Message> reporter = compute.systemActorOf(
-                HealthReporter.create(() -> told.set(true), () -> false), "reporter", Props.empty());
+                HealthReporter.create(() -> told.set(true), () -> false, sources("db2", new SimpleMeterRegistry())),
+                "reporter",
+                Props.empty());
 
         Awaitility.await("the problem and the answer").until(() -> {
             reporter.tell(examined(2, Storage.UNREADABLE, new Fault(Kind.OBJECT_STORAGE, "db2", "", "fails", "fix")));
@@ -152,8 +225,10 @@ class HealthReportsTest {
                 "collector",
                 Props.empty());
         AtomicBoolean starting = new AtomicBoolean(true);
-        ActorRef<HealthReporter.Message> reporter =
-                control.systemActorOf(HealthReporter.create(() -> {}, starting::get), "reporter", Props.empty());
+        ActorRef<HealthReporter.Message> reporter = control.systemActorOf(
+                HealthReporter.create(() -> {}, starting::get, sources("db2", new SimpleMeterRegistry())),
+                "reporter",
+                Props.empty());
         Supplier<List<String>> problems = () -> {
             reporter.tell(examined(2, Storage.OK));
             return health.problems().stream()

@@ -1,8 +1,12 @@
 package io.spg99.cluster.health;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.storage.postgres.PostgresBuilds;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -10,8 +14,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * Runs on every node, and sends each report to the {@link HealthCollector}s. The next report replaces a lost one. If the
- * first check does not end, it reports that itself, because a member without a report is no fault.
+ * Tells the control nodes about this node. It runs on every node, and sends each {@link NodeReport} to the
+ * {@link HealthCollector}s. The next report replaces a lost one. If the first check does not end, it reports that
+ * itself, because a member without a report is no fault. It also answers {@linkplain Question questions}.
  */
 public final class HealthReporter {
 
@@ -22,6 +27,28 @@ public final class HealthReporter {
 
     public record Examined(NodeReport report) implements Message {}
 
+    /**
+     * Asks for facts that a periodic report cannot carry, because they must be fresh, or because they would not fit into
+     * one message with it.
+     */
+    public non-sealed interface Question extends Message {
+
+        /** Runs on the actor, so it must leave all reading to another thread. */
+        void answer(Sources node);
+    }
+
+    /**
+     * The parts of a node from which questions are answered.
+     *
+     * @param builds may block
+     */
+    public record Sources(
+            String name,
+            boolean pageserver,
+            MeterRegistry meters,
+            Supplier<PostgresBuilds> builds,
+            Executor blocking) {}
+
     record OthersUseObjectStorage() implements Message, HealthMessage {}
 
     record Collectors(Set<ActorRef<HealthCollector.Report>> all) implements Message {}
@@ -31,9 +58,12 @@ public final class HealthReporter {
     private final ActorContext<Message> context;
     private final Runnable othersUseObjectStorage;
     private final BooleanSupplier starting;
+    private final Sources sources;
 
-    private HealthReporter(ActorContext<Message> context, Runnable othersUseObjectStorage, BooleanSupplier starting) {
+    private HealthReporter(
+            ActorContext<Message> context, Runnable othersUseObjectStorage, BooleanSupplier starting, Sources sources) {
         this.starting = starting;
+        this.sources = sources;
         this.context = context;
         this.othersUseObjectStorage = othersUseObjectStorage;
     }
@@ -42,13 +72,14 @@ public final class HealthReporter {
      * @param othersUseObjectStorage is run for each such answer of a collector; it must not block
      * @param starting tells, without blocking, whether some roles of the node are not running yet
      */
-    public static Behavior<Message> create(Runnable othersUseObjectStorage, BooleanSupplier starting) {
+    public static Behavior<Message> create(Runnable othersUseObjectStorage, BooleanSupplier starting, Sources sources) {
         return Behaviors.setup(context -> {
             ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                     Receptionist.Listing.class,
                     listing -> new Collectors(Set.copyOf(listing.getServiceInstances(HealthCollector.KEY))));
             context.getSystem().receptionist().tell(Receptionist.subscribe(HealthCollector.KEY, listings));
-            return new HealthReporter(context, othersUseObjectStorage, starting).with(Set.of(), Optional.empty());
+            return new HealthReporter(context, othersUseObjectStorage, starting, sources)
+                    .with(Set.of(), Optional.empty());
         });
     }
 
@@ -60,6 +91,7 @@ public final class HealthReporter {
             case Examined examined -> send(collectors, Optional.of(examined.report()));
             case Collectors changed -> send(changed.all(), latest);
             case OthersUseObjectStorage answer -> onAnswer();
+            case Question question -> onQuestion(question);
         });
     }
 
@@ -75,6 +107,11 @@ public final class HealthReporter {
                         new HealthCollector.Report(report, context.getSelf().narrow(), starting.getAsBoolean()))
                 .ifPresent(report -> collectors.forEach(collector -> collector.tell(report)));
         return with(collectors, latest);
+    }
+
+    private Behavior<Message> onQuestion(Question question) {
+        question.answer(sources);
+        return Behaviors.same();
     }
 
     private Behavior<Message> onAnswer() {

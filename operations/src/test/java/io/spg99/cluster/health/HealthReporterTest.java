@@ -3,7 +3,9 @@ package io.spg99.cluster.health;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Instant;
@@ -17,8 +19,11 @@ import org.junit.jupiter.api.Test;
 
 class HealthReporterTest {
 
+    private static final HealthReporter.Sources UNASKED = new HealthReporter.Sources(
+            "db1", false, new SimpleMeterRegistry(), () -> fail("nobody asks for the builds"), Runnable::run);
+
     private final BehaviorTestKit<HealthReporter.Message> reporter =
-            BehaviorTestKit.create(HealthReporter.create(() -> {}, () -> false));
+            BehaviorTestKit.create(HealthReporter.create(() -> {}, () -> false, UNASKED));
     private final TestInbox<HealthCollector.Report> collector = TestInbox.create();
 
     /** Returns the message that the reporter gets when the first report is due. */

@@ -2,15 +2,12 @@ package io.spg99.gateway.wire;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ByteProcessor;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Reads SQL text byte by byte, as PostgreSQL's lexer divides it (literals, quoted identifiers, dollar quotes, comments),
- * and tells what its words mean: for the transaction ({@link #verdict}) and for the session ({@link #effects}). Where the
- * text could be read in two ways it assumes the worse.
+ * Reads SQL text byte by byte, and divides it as PostgreSQL's lexer does. {@link SqlMeaning} gets the tokens, and finds
+ * what they mean for the transaction ({@link #verdict}) and for the session ({@link #effects}). Where the text could be
+ * read in two ways, the scanner assumes the worse.
  */
 public final class SqlScanner {
 
@@ -42,109 +39,23 @@ public final class SqlScanner {
         DOLLAR_END
     }
 
-    private static final int MAX_WORD = Protocol.MAX_NAME_BYTES;
+    
     private static final int MAX_TAG = 64;
-
-    /** What a word means in first place of a statement, or anywhere. */
-    private enum Word {
-        NONE,
-        BEGIN("begin", "start"),
-        COMMIT("commit", "end"),
-        ROLLBACK("rollback", "abort"),
-        SET("set"),
-        RESET("reset"),
-        PREPARE("prepare"),
-        EXECUTE("execute"),
-        EXPLAIN("explain"),
-        TRANSACTION("transaction"),
-        /** LOCAL, CONSTRAINTS: a SET of it ends with the transaction. */
-        LOCAL("local", "constraints"),
-        /** What may come before TEMP. */
-        BEFORE_TEMP("create", "replace", "global", "into"),
-        TEMP("temp", "temporary"),
-        WITH("with"),
-        HOLD("hold"),
-        FIRST_LISTEN("listen"),
-        FIRST_PREPARE("deallocate"),
-        FIRST_LOAD("load"),
-        FIRST_OPAQUE("do", "call"),
-        FIRST_UNDO("unlisten", "drop", "close"),
-        FIRST_DISCARD("discard"),
-        SET_CONFIG("set_config"),
-        HIDDEN("setseed", "dblink_connect", "dblink_connect_u");
-
-        @SuppressWarnings("ImmutableEnumChecker") // the list of List.of() is immutable
-        private final List<String> spellings;
-
-        Word(String... spellings) {
-            this.spellings = List.of(spellings);
-        }
-    }
-
-    /** Open addressing over the words' hashes; a power of two well above their number. */
-    private static final int SLOTS = 256;
-
-    private static final long[] HASHES = new long[SLOTS];
-    private static final Word[] MEANINGS = new Word[SLOTS];
-
-    private static final long HASH_SEED = 0xcbf29ce484222325L;
-    private static final long PRIME = 0x100000001b3L;
-
-    static {
-        for (Word word : Word.values()) {
-            for (String text : word.spellings) {
-                long hash = hash(text);
-                int slot = slot(hash);
-                while (MEANINGS[slot] != null) {
-                    slot = (slot + 1) & (SLOTS - 1);
-                }
-                HASHES[slot] = hash;
-                MEANINGS[slot] = word;
-            }
-        }
-    }
-
-    private static long hash(String word) {
-        long hash = HASH_SEED;
-        for (byte b : word.getBytes(StandardCharsets.US_ASCII)) {
-            hash = (hash ^ b) * PRIME;
-        }
-        return hash;
-    }
-
-    private static int slot(long hash) {
-        return (int) (hash ^ hash >>> 32) & (SLOTS - 1);
-    }
 
     private State state = State.TEXT;
     private int commentDepth;
-    private long wordHash;
-    private int wordLength;
-    private final byte[] word = new byte[MAX_WORD];
+    private final SqlWord word = new SqlWord();
     private final byte[] tag = new byte[MAX_TAG];
     private int tagLength;
     private int tagMatched;
     /** The last byte of a literal was a backslash. */
     private boolean backslash;
 
-    /** No word of the statement has been there yet. */
-    private boolean first;
-    /** Tokens of the statement. */
-    private boolean empty;
-
-    private Word previous = Word.NONE;
-    private Word statementWord = Word.NONE;
-    private int words;
-    private int statements;
-    private Statement firstKind = Statement.OTHER;
-    private boolean commit;
-    private boolean leaves;
+    /** The text could be divided in two ways, depending on a setting or on a tag that is too long. */
     private boolean ambiguous;
-    private int effects;
 
+    private final SqlMeaning meaning;
     private final ByteProcessor processor = this::accept;
-
-    private final @Nullable Consumer<Reference> references;
 
     /**
      * A use of a statement of SQL's PREPARE.
@@ -155,36 +66,23 @@ public final class SqlScanner {
     public record Reference(String name, boolean deallocates) {}
 
     public SqlScanner() {
-        references = null;
+        meaning = new SqlMeaning(null);
         reset();
     }
 
     /** @param references is told of each prepared statement that the text executes or deallocates */
     public SqlScanner(Consumer<Reference> references) {
-        this.references = references;
+        meaning = new SqlMeaning((name, deallocates) -> references.accept(new Reference(name, deallocates)));
         reset();
     }
 
-    /** Before each text. */
+    /** Prepares for another text. */
     public void reset() {
         state = State.TEXT;
         commentDepth = 0;
         backslash = false;
-        statements = 0;
-        firstKind = Statement.OTHER;
-        commit = false;
-        leaves = false;
         ambiguous = false;
-        effects = 0;
-        beginStatement();
-    }
-
-    private void beginStatement() {
-        first = true;
-        empty = true;
-        words = 0;
-        previous = Word.NONE;
-        statementWord = Word.NONE;
+        meaning.reset();
     }
 
     /** Reads a part of the text. */
@@ -263,7 +161,7 @@ public final class SqlScanner {
                 if (b == '"') {
                     state = State.QUOTED_NAME_QUOTE;
                 } else {
-                    addToWord(b);
+                    word.add(b);
                 }
             }
             case QUOTED_NAME_QUOTE -> afterNameQuote(b);
@@ -292,11 +190,11 @@ public final class SqlScanner {
 
     private void afterNameQuote(byte b) {
         if (b == '"') {
-            addToWord(b);
+            word.add(b);
             state = State.QUOTED_NAME;
         } else {
             state = State.TEXT;
-            endWord();
+            meaning.word(word);
             onText(b);
         }
     }
@@ -307,192 +205,57 @@ public final class SqlScanner {
 
     private void onText(byte b) {
         if (isWordStart(b)) {
-            beginWord();
+            word.begin();
             state = State.WORD;
-            addToWord(lower(b));
+            word.add(lower(b));
             return;
         }
         switch (b) {
             case ' ', '\t', '\n', '\r', '\f', 0x0b -> {}
             case '\'' -> {
-                token();
+                meaning.token();
                 state = State.LITERAL;
             }
             case '"' -> {
-                beginWord();
+                word.begin();
                 state = State.QUOTED_NAME;
             }
             case '/' -> state = State.SLASH;
             case '-' -> state = State.DASH;
             case '$' -> {
-                token();
+                meaning.token();
                 state = State.DOLLAR;
             }
-            case ';' -> beginStatement();
+            case ';' -> meaning.beginStatement();
             case '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> {
-                token();
+                meaning.token();
                 state = State.NUMBER;
             }
-            case ',' -> previous = Word.NONE;
+            case ',' -> meaning.comma();
             default -> symbol();
         }
     }
 
     private void symbol() {
         state = State.TEXT;
-        token();
-    }
-
-    /** Something other than a word; in first place it makes a statement that none of the first words describes. */
-    private void token() {
-        if (empty) {
-            empty = false;
-            statements++;
-        }
-        // "(SELECT ..." is a statement too: a parenthesis does not take the first place.
-        previous = Word.NONE;
-    }
-
-    private void beginWord() {
-        wordHash = HASH_SEED;
-        wordLength = 0;
-    }
-
-    private void addToWord(byte b) {
-        wordHash = (wordHash ^ b) * PRIME;
-        if (wordLength < MAX_WORD) {
-            word[wordLength] = b;
-        }
-        wordLength++;
+        meaning.token();
     }
 
     private void onWord(byte b) {
         if (isWordByte(b) || b == '$') {
-            addToWord(lower(b));
+            word.add(lower(b));
             return;
         }
-        if (b == '\'' && wordLength == 1) {
+        if (b == '\'' && word.length() == 1) {
             // E'...' has escapes; B, N and X are plain.
-            token();
-            state = word[0] == 'e' ? State.ESCAPE_LITERAL : State.LITERAL;
+            meaning.token();
+            state = word.firstByte() == 'e' ? State.ESCAPE_LITERAL : State.LITERAL;
             return;
         }
         state = State.TEXT;
-        endWord();
+        meaning.word(word);
         onText(b);
     }
-
-    private void endWord() {
-        if (empty) {
-            empty = false;
-            statements++;
-        }
-        words++;
-        Word meaning = meaning();
-        if (first) {
-            first = false;
-            statementWord = meaning;
-            onFirst(meaning);
-        } else {
-            onFurther(meaning);
-        }
-        previous = meaning;
-    }
-
-    private Word meaning() {
-        int slot = slot(wordHash);
-        while (MEANINGS[slot] != null) {
-            if (HASHES[slot] == wordHash) {
-                return MEANINGS[slot];
-            }
-            slot = (slot + 1) & (SLOTS - 1);
-        }
-        if (wordLength > 7 && word[0] == 'p' && word[1] == 'g' && word[2] == '_') {
-            onSystemName();
-        }
-        return Word.NONE;
-    }
-
-    /** Names of families: {@code pg_temp_3}, {@code pg_try_advisory_lock_shared}. */
-    private void onSystemName() {
-        String name = new String(word, 0, Math.min(wordLength, MAX_WORD), StandardCharsets.ISO_8859_1);
-        if (name.startsWith("pg_advisory_unlock")) {
-            effects |= Effects.UNDO;
-        } else if (name.startsWith("pg_advisory_lock") || name.startsWith("pg_try_advisory_lock")) {
-            effects |= Effects.ADVISORY;
-        } else if (name.startsWith("pg_temp_")) {
-            effects |= Effects.TEMPORARY;
-        } else if (name.equals("pg_export_snapshot")) {
-            effects |= Effects.EXPORTS_SNAPSHOT;
-        }
-    }
-
-    private void onFirst(Word meaning) {
-        Statement kind = switch (meaning) {
-            case BEGIN -> Statement.BEGIN;
-            case COMMIT, PREPARE -> Statement.COMMIT;
-            case ROLLBACK -> Statement.ROLLBACK;
-            default -> Statement.OTHER;
-        };
-        if (statements == 1) {
-            firstKind = kind;
-        }
-        commit |= kind == Statement.COMMIT;
-        leaves |= kind == Statement.BEGIN || kind == Statement.ROLLBACK;
-        switch (meaning) {
-            case RESET -> effects |= Effects.SETTINGS;
-            case FIRST_LISTEN -> effects |= Effects.LISTEN;
-            case FIRST_PREPARE -> effects |= Effects.PREPARE;
-            case FIRST_LOAD -> effects |= Effects.LOAD;
-            case FIRST_OPAQUE -> effects |= Effects.OPAQUE;
-            case FIRST_UNDO -> effects |= Effects.UNDO;
-            case FIRST_DISCARD -> effects |= Effects.SETTINGS | Effects.UNDO;
-            default -> anywhere(meaning);
-        }
-    }
-
-    private void reportReference(Consumer<Reference> listener, Word meaning) {
-        boolean deallocates = statementWord == Word.FIRST_PREPARE && (words > 2 || meaning != Word.PREPARE);
-        boolean mayExecute = statementWord == Word.EXECUTE
-                ? words == 2
-                : statementWord == Word.EXPLAIN || statementWord == Word.BEFORE_TEMP;
-        if (deallocates || (mayExecute && previous == Word.EXECUTE)) {
-            String name = new String(word, 0, Math.min(wordLength, MAX_WORD), StandardCharsets.UTF_8);
-            listener.accept(new Reference(name, deallocates));
-        }
-    }
-
-    private void onFurther(Word meaning) {
-        if (references != null) {
-            reportReference(references, meaning);
-        }
-        if (words == 2 && statementWord == Word.SET && meaning != Word.LOCAL && meaning != Word.TRANSACTION) {
-            effects |= Effects.SETTINGS;
-        }
-        if (words == 2 && statementWord == Word.PREPARE && meaning != Word.TRANSACTION) {
-            effects |= Effects.PREPARE;
-        }
-        if (meaning == Word.TEMP && (previous == Word.BEFORE_TEMP || previous == Word.LOCAL)) {
-            effects |= Effects.TEMPORARY;
-        }
-        if (meaning == Word.HOLD && previous == Word.WITH) {
-            effects |= Effects.HOLD;
-        }
-        anywhere(meaning);
-    }
-
-    private void anywhere(Word meaning) {
-        switch (meaning) {
-            case SET_CONFIG -> effects |= Effects.SET_CONFIG;
-            case HIDDEN -> effects |= Effects.HIDDEN;
-            default -> {}
-        }
-        if (wordLength == 7 && wordHash == PG_TEMP) {
-            effects |= Effects.TEMPORARY;
-        }
-    }
-
-    private static final long PG_TEMP = hash("pg_temp");
 
     private void onDollar(byte b) {
         if (b == '$') {
@@ -535,11 +298,11 @@ public final class SqlScanner {
         }
     }
 
-    /** After the last byte; once. */
+    /** The caller calls this once, after the last byte. */
     public void end() {
         if (state == State.WORD || state == State.QUOTED_NAME_QUOTE) {
             state = State.TEXT;
-            endWord();
+            meaning.word(word);
         }
         boolean open = state != State.TEXT
                 && state != State.NUMBER
@@ -547,26 +310,26 @@ public final class SqlScanner {
                 && state != State.LITERAL_QUOTE
                 && state != State.ESCAPE_LITERAL_QUOTE;
         if (ambiguous) {
-            effects |= Effects.OPAQUE | Effects.UNDO;
+            meaning.addEffects(Effects.OPAQUE | Effects.UNDO);
         } else if (open) {
             // PostgreSQL will refuse it.
-            effects |= Effects.OPAQUE;
+            meaning.addEffects(Effects.OPAQUE);
         }
     }
 
-    /** What it means for the transaction. */
+    /** Returns what the text means for the transaction. */
     public Statement verdict() {
-        return ambiguous || commit || (leaves && statements > 1) ? Statement.COMMIT : firstKind;
+        return ambiguous ? Statement.COMMIT : meaning.verdict();
     }
 
     /** How many statements the text holds. */
     public int statements() {
-        return statements;
+        return meaning.statements();
     }
 
-    /** Bits of {@link Effects}. */
+    /** Returns the bits of {@link Effects} that the text may have. */
     public int effects() {
-        return effects;
+        return meaning.effects();
     }
 
     private static byte lower(byte b) {

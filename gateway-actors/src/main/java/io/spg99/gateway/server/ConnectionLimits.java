@@ -27,10 +27,10 @@ final class ConnectionLimits {
     /** Clients with short transactions take turns on the permitted connections well within this time. */
     private static final Duration SHARED_WAIT = Duration.ofSeconds(3);
 
-    /** The pause of a role that has a connection to work with. */
+    /** A role that has a connection to work with pauses for this long. */
     private static final Duration LONG_PAUSE = Duration.ofSeconds(1);
 
-    /** The pause of a role that has none. It ends while the other pools, which have made room, still pause. */
+    /** A role without one pauses for this long. The other pools, which have made room, still pause then. */
     private static final Duration SHORT_PAUSE = Duration.ofMillis(400);
 
     /** A free connection of a role with a limit is closed after this time, because another Gateway may need the room. */

@@ -56,7 +56,7 @@ final class ListenRestore {
         serve.run();
     }
 
-    /** Saves the walk over all sessions where a listener can only have gone, not come. */
+    /** The caller knows that no listener has become pending, which usually saves the walk over all sessions. */
     void updateIfPending() {
         if (listenPending) {
             update();

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The admin console's commands for one pool. They may be called from any thread, and run on the pool's event loop.
+ * Runs the admin console's commands in one pool. Any thread may call them, and they run on the pool's event loop.
  *
  * @param sessions a read-only view of the pool's sessions
  */

@@ -130,7 +130,7 @@ final class PoolFreeze {
 
     // ---- draining
 
-    /** Called when a transaction or a connection may have ended. Reports what is left, if that has changed. */
+    /** Reports what still runs, if that has changed. It is called when a transaction or a connection may have ended. */
     void reportDraining() {
         if (!holdsTransactions()) {
             return;

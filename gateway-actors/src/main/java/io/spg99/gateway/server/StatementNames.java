@@ -35,7 +35,7 @@ final class StatementNames {
         }
     }
 
-    /** A name is given or taken away, which is not answered yet. */
+    /** A request that gives or takes a name, and has no answer yet. */
     private final class Change {
         private final String name;
         private final ClientStatement statement;
@@ -226,7 +226,7 @@ final class StatementNames {
         }
     }
 
-    /** Takes a name away, unless that fails: in a transaction that has failed, for instance. */
+    /** Takes a name away, and gives it back if the request fails, as it does in a failed transaction. */
     final class Taking {
         private final Change change;
 
@@ -236,7 +236,7 @@ final class StatementNames {
             leaving.add(change.statement);
         }
 
-        /** For the message that does it. */
+        /** Returns the expected answer to the message that takes the name. */
         ResponseQueue.Expected by(ResponseQueue.Kind kind) {
             return new ResponseQueue.Expected(kind, false) {
                 @Override
@@ -262,7 +262,7 @@ final class StatementNames {
             }
         }
 
-        /** Unless it has failed. */
+        /** It has no effect after {@link #fail}. */
         void succeed() {
             if (leaving.remove(change.statement)) {
                 release(change.statement);

@@ -5,10 +5,10 @@ import java.time.Duration;
 /**
  * What clients of one database have done at one Gateway.
  *
- * @param transactions that ended, each statement outside of one included
+ * @param transactions the transactions that have ended; a statement outside a transaction counts as one
  * @param received     bytes from clients, without TLS
  * @param sent         bytes to clients
- * @param waited       for a server connection, all of them together
+ * @param waited       the time that all clients together have waited for a server connection
  */
 public record Traffic(String databaseId, long transactions, long received, long sent, Duration waited) {
 

@@ -1,11 +1,11 @@
 package io.spg99.gateway.session;
 
 /**
- * Something to run in a server connection, so that its session becomes that of a client.
+ * One SQL statement that restores a part of a client's session on a server connection.
  *
- * @param kind what it is about
- * @param name of the parameter or the statement; empty for the others
- * @param sql  what runs
+ * @param kind which part it restores
+ * @param name the name of the parameter or the prepared statement; it is empty for other kinds
+ * @param sql  the text that runs
  */
 public record Step(Kind kind, String name, String sql) {
 

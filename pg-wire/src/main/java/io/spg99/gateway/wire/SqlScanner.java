@@ -39,7 +39,6 @@ public final class SqlScanner {
         DOLLAR_END
     }
 
-    
     private static final int MAX_TAG = 64;
 
     private State state = State.TEXT;

@@ -78,7 +78,6 @@ final class SqlWord {
         return (int) (hash ^ hash >>> 32) & (SLOTS - 1);
     }
 
-    
     private static final long PG_TEMP = hash("pg_temp");
 
     /** The start of the word. PostgreSQL ignores the rest of a name too. */

@@ -166,7 +166,7 @@ final class Api {
         return callUnless(HttpURLConnection.HTTP_FORBIDDEN, "GET", path);
     }
 
-    /** Empty if there is no such thing. */
+    /** The result is empty if the object does not exist. */
     Optional<Json> find(String path) {
         return callUnless(HttpURLConnection.HTTP_NOT_FOUND, "GET", path);
     }

@@ -6,7 +6,7 @@ import java.util.Optional;
 /** {@code spg99 db branch} and {@code db rotate}. */
 final class BranchCommands {
 
-    /** What the answer to a creation has beyond the fields of a database. */
+    /** The answer to a creation has these fields beyond those of a database. */
     static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "read_dsn", "connect", "login");
 
     private BranchCommands() {}
@@ -19,7 +19,7 @@ final class BranchCommands {
                         BranchCommands::branch)
                 .option("--if-not-exists", "If the branch exists, keep its data and apply the given settings.")
                 .option("--reset", "If the branch exists, replace its data without asking, and apply the settings.")
-                .option("--at Moment.FORMS", "The moment to copy: " + Moment.FORMS + " (default: now).")
+                .option("--at MOMENT", "The moment to copy: " + Moment.FORMS + " (default: now).")
                 .option("--keep-passwords", BranchSource.KEEP_PASSWORDS);
         return Watch.always(SettingOptions.addTo(PrepareOptions.addTo(PostgresOptions.addTo(command, "its parent's"))))
                 .examples(

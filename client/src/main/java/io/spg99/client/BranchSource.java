@@ -1,6 +1,6 @@
 package io.spg99.client;
 
-/** What a branch and a reset have in common: the database and the moment that they copy. */
+/** Names the database and the moment that a branch or a reset copies. */
 final class BranchSource {
 
     static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";

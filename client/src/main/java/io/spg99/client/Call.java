@@ -251,7 +251,7 @@ final class Call {
         });
     }
 
-    /** How long {@code --wait} waits. */
+    /** Returns how long {@code --wait} waits. */
     Duration patience() {
         return Durations.parse(value("--timeout").orElse(Watch.defaultLimit(command)))
                 .orElseThrow(() -> Failure.wrongCall("--timeout: " + Durations.RULE));

@@ -1,6 +1,6 @@
 package io.spg99.client;
 
-/** What {@link Api} knows about the command that sends a request. Its errors name that command's options. */
+/** Describes the command that sends a request, so that the errors of {@link Api} can name its options. */
 interface CallingCommand {
 
     String name();

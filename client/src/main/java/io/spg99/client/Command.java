@@ -49,7 +49,7 @@ record Command(
             return value.indexOf('|') < 0 ? List.of() : Arrays.asList(value.split("\\|"));
         }
 
-        /** Whether its value is a list with commas, to which a repetition of the option adds. */
+        /** Returns true if its value is a list with commas, to which a repetition of the option adds. */
         boolean isList() {
             return value.equals("LIST") || value.equals("WORDS");
         }
@@ -99,12 +99,12 @@ record Command(
         return names.isEmpty() ? List.of() : Arrays.asList(names.split(" "));
     }
 
-    /** Whether the words after {@code --} are a program with its arguments. */
+    /** Returns true if the words after {@code --} are a program with its arguments. */
     boolean runsProgram() {
         return arguments.endsWith(PROGRAM);
     }
 
-    /** Whether the words after its first argument belong to another program. */
+    /** Returns true if the words after its first argument belong to another program. */
     boolean passesOn() {
         return arguments.endsWith("...]");
     }

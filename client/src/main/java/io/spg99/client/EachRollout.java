@@ -36,7 +36,7 @@ final class EachRollout {
     /** A platform on which customers sign up all the time would otherwise keep the command running. */
     private static final int MAX_LISTINGS = 10;
 
-    /** How long Ctrl-C waits for the programs to end and for the branches to be deleted. */
+    /** Ctrl-C waits this long for the programs to end and for the branches to be deleted. */
     private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
 
     /** The field that marks a database which the pattern leaves out. */

@@ -50,7 +50,7 @@ final class EachStage implements AutoCloseable {
     /** The {@link System#nanoTime} of the last result. */
     private long lastEnd;
 
-    /** What has ended the stage without being the failure of one database. */
+    /** This failure has ended the stage, and concerns no single database. */
     private Optional<RuntimeException> broken = Optional.empty();
 
     EachStage(Call call, Progress progress, String name, int total, int maxFailures) {

@@ -27,7 +27,7 @@ final class ImportApi implements Platform {
     private final Call call;
     private final DatabaseName name;
 
-    /** Whether this command copies the data, which can take long. */
+    /** It is true if this command copies the data, which can take long. */
     private boolean created;
 
     ImportApi(Call call) {

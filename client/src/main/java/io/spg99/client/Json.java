@@ -206,12 +206,12 @@ record Json(JsonNode node) {
         };
     }
 
-    /** In one line. */
+    /** Returns the JSON text in one line. */
     String line() {
         return write(Jackson.MAPPER.writer());
     }
 
-    /** In many lines, for people. */
+    /** Returns the JSON text with indentation, for people. */
     String pretty() {
         DefaultIndenter indenter = new DefaultIndenter("  ", "\n");
         Separators separators = Separators.createDefaultInstance()
@@ -238,7 +238,7 @@ record Json(JsonNode node) {
                 .replaceAll(found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
     }
 
-    /** As the libraries for YAML want it. */
+    /** Returns the plain Java values that the libraries for YAML take. */
     @Nullable
     Object toJava() {
         return Jackson.MAPPER.convertValue(node, Object.class);

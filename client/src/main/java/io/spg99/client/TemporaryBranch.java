@@ -18,7 +18,7 @@ final class TemporaryBranch {
     /** Outlasts several renewals that fail. */
     private static final String LIFETIME = "10m";
 
-    /** For a branch that is kept, and for a key that cannot change settings. No work on the branch can take longer. */
+    /** A branch lives this long if it is kept, or if the key cannot change settings. No work on it can take longer. */
     private static final String LIFETIME_WITHOUT_RENEWAL = "24h";
 
     /** An expiry must lie in the future when the server stores it. */
@@ -27,7 +27,7 @@ final class TemporaryBranch {
     /** Leaves room for the suffix in a name of 63 characters. */
     private static final int PREFIX_LENGTH = 40;
 
-    /** What the API key may do besides creating and deleting a branch. */
+    /** Says what the API key may do besides creating and deleting a branch. */
     record Rights(boolean renews, boolean purges) {
 
         /** @throws Failure that begins with {@code user}, if the key could not create and delete a branch */
@@ -96,7 +96,7 @@ final class TemporaryBranch {
         return Json.parse(answer.text());
     }
 
-    /** Whether the creation has failed because of the plan, or of the limit for deleted databases. */
+    /** Returns true if the creation has failed because of the plan, or of the limit for deleted databases. */
     synchronized boolean lackedRoom() {
         return lackedRoom;
     }

@@ -65,10 +65,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
 
-    /** How often a queued generation reports that it waits. Its owner gives up after a minute without a message. */
+    /** A queued generation reports this often that it waits. Its owner gives up after a minute without a message. */
     private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(5);
 
-    /** How long an interrupted step may take to end before its files are removed regardless. */
+    /** An interrupted step may take this long to end, before its files are removed regardless. */
     private static final Duration INTERRUPT_DEADLINE = Duration.ofSeconds(5);
 
     /** The key of the timer for {@link InternalCommand.DeadlinePassed}. A new deadline replaces the previous one. */
@@ -96,7 +96,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Shutdown shutdown;
     private final Startup startup;
 
-    /** When the generation was first wanted; empty if it bypasses the start queue. */
+    /** The generation was first wanted at this time. It is empty if it bypasses the start queue. */
     private final Optional<Instant> queuedSince;
 
     private GenerationState state = WAITING;

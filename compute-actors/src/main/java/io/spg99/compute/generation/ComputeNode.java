@@ -204,7 +204,7 @@ public class ComputeNode implements AutoCloseable {
         return spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID) ? roles.none(server) : roles.open(server);
     }
 
-    /** Whether cgroups enforce a profile's CPU and memory here. {@link MemoryLimit} applies either way. */
+    /** Returns true if cgroups enforce a profile's CPU and memory here. {@link MemoryLimit} applies either way. */
     public boolean enforcesLimits() {
         return limits.isPresent();
     }
@@ -267,7 +267,7 @@ public class ComputeNode implements AutoCloseable {
         return settings;
     }
 
-    /** Whether customers' wakes or the replacements of lost writers wait for their turn to start. */
+    /** Returns true if customers' wakes or the replacements of lost writers wait for their turn to start. */
     public boolean hasWaitingStarts() {
         return startQueue.hasUrgentWaiters();
     }

@@ -283,7 +283,7 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
                 recovery.end());
     }
 
-    /** Whether a process of the server waits for the Pageserver or object storage. Does not block. */
+    /** Returns true if a process of the server waits for the Pageserver or object storage. It does not block. */
     boolean waitsForBlocks(GenerationSpec spec) {
         return images.waitsForBlocks(run.pgdata(spec));
     }

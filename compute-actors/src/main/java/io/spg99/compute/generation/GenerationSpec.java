@@ -56,7 +56,7 @@ public record GenerationSpec(
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean standby,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isolated) {
 
-    /** What a replica appends to the ID of a database, which has no hyphen. */
+    /** A replica appends this to the ID of its database, which has no hyphen. */
     private static final Pattern REPLICA_SUFFIX = Pattern.compile("-r[0-9a-z]+$");
 
     /** The version of the managed configuration, which the agent establishes in each server. */
@@ -88,7 +88,7 @@ public record GenerationSpec(
         libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
     }
 
-    /** Whether a writer that has reported this version of the managed configuration has logical replication. */
+    /** Returns true if a writer that has reported this version of the managed configuration has logical replication. */
     public static boolean isLogical(int version) {
         return version % LIBRARY_VERSIONS > LOGICAL_VERSIONS;
     }
@@ -103,7 +103,7 @@ public record GenerationSpec(
         return !cannotIsolate && (rest > ISOLATED_VERSIONS) != isolated;
     }
 
-    /** Whether such a writer has these libraries. If two lists share a digest, a change waits for the next start. */
+    /** Returns true if such a writer has these libraries. A change with the same digest waits for the next start. */
     public static boolean hasLibraries(int version, List<String> libraries) {
         return version / LIBRARY_VERSIONS == digest(libraries);
     }
@@ -151,7 +151,7 @@ public record GenerationSpec(
                 + digest(libraries) * LIBRARY_VERSIONS;
     }
 
-    /** Whether an earlier writer of this timeline has reported a version below this one. */
+    /** Returns true if an earlier writer of this timeline has reported a version below this one. */
     boolean wasConfiguredBefore(int version) {
         return configured > 0 && configured % ISOLATED_VERSIONS < version;
     }

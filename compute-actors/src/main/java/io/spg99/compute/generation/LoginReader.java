@@ -40,7 +40,7 @@ final class LoginReader {
     /** Artery drops a message of more than 256 KiB. */
     private static final int MAX_PAGE_BYTES = 240_000;
 
-    /** What the serializer adds to a login's name and verifier. */
+    /** The serializer adds this many bytes to a login's name and verifier. */
     private static final int BYTES_PER_LOGIN = 40;
 
     private static final String NAMED = "AND rolname = ANY (?::name[]) ORDER BY rolname";
@@ -49,7 +49,7 @@ final class LoginReader {
     /** The sessions' files that a reading of all logins settles, and the roles that they name. */
     record Settled(List<Path> paths, List<String> roles) {}
 
-    /** What to read next. */
+    /** Says what the next batch reads. */
     sealed interface Position {
 
         /** The roles that the sessions' files name. */
@@ -189,7 +189,7 @@ final class LoginReader {
         }
     }
 
-    /** How many of these logins fit into a page. */
+    /** Returns how many of these logins fit into a page. */
     private static int fitting(List<RoleLogin> logins) {
         int count = 0;
         int bytes = 0;

@@ -46,13 +46,13 @@ final class LoginSync {
     /** It moves on only when a batch is saved, so a batch that fails is read again. */
     private Position position = Position.BEGINNING;
 
-    /** Whether there may be something to send that the batch under way does not have. */
+    /** It is true if there may be something to send that the batch under way does not have. */
     private boolean changed;
 
     /** The attempts that are left to repair the owner's access; 0 if no repair is wanted. */
     private int repairsLeft;
 
-    /** Whether the last read began with a repair. */
+    /** It is true if the last read began with a repair. */
     private boolean repairing;
 
     /** The batch that waits for the owner's answer, and its number. */
@@ -60,10 +60,10 @@ final class LoginSync {
 
     private long batches;
 
-    /** Whether a batch that was given up has reached the catalog after all, perhaps after a newer one. */
+    /** It is true if a batch that was given up has reached the catalog after all, perhaps after a newer one. */
     private boolean savedLate;
 
-    /** Whether a batch has been answered or given up. */
+    /** It is true if a batch has been answered or given up. */
     private boolean mayRunWorkers;
 
     private Duration pause = FIRST_PAUSE;

@@ -52,7 +52,7 @@ record PostgresLauncher(
         return programs.of(image);
     }
 
-    /** Where the generation's server accepts connections. */
+    /** Returns where the generation's server accepts connections. */
     WriterAddress address(GenerationSpec spec, int port) throws IOException {
         return new WriterAddress(
                 settings.publicHost(),
@@ -81,7 +81,7 @@ record PostgresLauncher(
         return start(spec.image(), run.pgdata(spec), Map.of(), true, logs.sink(spec));
     }
 
-    /** Like {@link #launchHeld}, for a server whose generation is not known yet. */
+    /** Does the same as {@link #launchHeld}, for a server whose generation is not known yet. */
     PostgresProcess launchSpare(String image, Path directory) throws IOException {
         run.reserveSocketDirectory(directory);
         return start(image, directory, Map.of(), true, PostgresLog.sink(Map.of()));

@@ -60,10 +60,10 @@ final class ServerMonitor {
     /** Until then, small transactions do not wait for snapshots. */
     private Instant sparesSmallUntil = Instant.EPOCH;
 
-    /** Whether a checkpoint was begun for the cache since the newest snapshot. */
+    /** It is true if a checkpoint was begun for the cache since the newest snapshot. */
     private boolean checkpointed;
 
-    /** Whether the owner waits for the end of the running checkpoint. */
+    /** It is true if the owner waits for the end of the running checkpoint. */
     private boolean checkpointAwaited;
 
     /** The samples in a row in which a checkpoint was running, and none had ended. */
@@ -123,7 +123,7 @@ final class ServerMonitor {
         }
     }
 
-    /** Whether the server has used CPU time or has had clients in the last seconds. */
+    /** Returns true if the server has used CPU time or has had clients in the last seconds. */
     boolean isActive() {
         return sampleInterval.equals(PollInterval.ACTIVE);
     }

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** How a {@link Step} has ended. Every step that is started ends with exactly one result. */
+/** Says how a {@link Step} has ended. Every step that is started ends with exactly one result. */
 sealed interface StepResult {
 
     /** The step has succeeded and has no value to return. */

@@ -49,7 +49,7 @@ final class TlsFiles implements AutoCloseable {
 
     private LoadedIdentity copied;
 
-    /** Whether the last check failed, so that a lasting failure is logged once. */
+    /** It is true if the last check failed, so that a lasting failure is logged once. */
     private boolean failing;
 
     /** Copies to {@code directory} what is not there already. */

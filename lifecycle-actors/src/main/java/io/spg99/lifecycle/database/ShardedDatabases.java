@@ -64,7 +64,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     private final Cluster cluster;
     private final ClusterSharding sharding;
     private final Scheduler scheduler;
-    /** As others reach this node. */
+    /** Other nodes reach this one by this host name. */
     private final Optional<String> host;
 
     private final Duration createTimeout;

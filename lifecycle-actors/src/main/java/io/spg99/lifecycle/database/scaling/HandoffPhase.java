@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How far a {@link Handoff} has come, with the data of that phase. The journal has only the coarser
+ * Says how far a {@link Handoff} has come, and has the data of that phase. The journal has only the coarser
  * {@link ScaleState}. When the old writer has stopped, {@link Promotion} has the remaining steps.
  */
 sealed interface HandoffPhase {
@@ -43,7 +43,7 @@ sealed interface HandoffPhase {
     record LeftToNextActor() implements HandoffPhase {}
 
     /**
-     * What the candidate was started with.
+     * The candidate was started with these settings.
      *
      * @param forMove whether it was started for a move, so that it does not run on a node that is to be emptied
      * @param connects whether it may connect to other servers

@@ -12,7 +12,7 @@ final class HandoffRetries {
     private final DatabaseContext actor;
     private final HandoffTimings timings;
 
-    /** True from a setback until {@link HandoffTimer#RETRY} has fired. */
+    /** It is true from a setback until {@link HandoffTimer#RETRY} has fired. */
     private boolean pausing;
 
     /** The number of freezes in a row that were postponed. */

@@ -13,10 +13,10 @@ final class HandoffStopwatch {
     private final DatabaseContext actor;
     private final Map<String, Duration> phases = new LinkedHashMap<>();
 
-    /** When the current phase began. */
+    /** The current phase began at this time. */
     private Instant mark;
 
-    /** When clients began to wait. */
+    /** Clients began to wait at this time. */
     private Instant frozenSince;
 
     HandoffStopwatch(DatabaseContext actor) {

@@ -17,7 +17,7 @@ final class JobGap {
     /** The scheduled job of the oldest run that the writer is running or claiming. */
     private Optional<String> job = Optional.empty();
 
-    /** Since when the handoff has been waiting for a moment without a running job. */
+    /** The handoff has been waiting since this time for a moment without a running job. */
     private Optional<Instant> awaitedSince = Optional.empty();
 
     /** Until then no job begins, because the handoff is about to use the gap between two runs. */

@@ -41,7 +41,7 @@ import java.util.function.Function;
  */
 public final class Promotion {
 
-    /** What differs between a handoff and a takeover. */
+    /** Supplies what differs between a handoff and a takeover. */
     interface Purpose {
 
         /** Returns the word with which the log names it. */

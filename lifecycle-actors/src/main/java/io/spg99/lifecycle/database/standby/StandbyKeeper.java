@@ -67,7 +67,7 @@ public final class StandbyKeeper {
     /** A standby that has avoided the best node tries it again after this many checks. */
     private static final int CHECKS_BEFORE_RETURN = 600;
 
-    /** How far the start of the next standby has come. */
+    /** Says how far the start of the next standby has come. */
     private enum Start {
         NONE,
         PAUSING,
@@ -100,7 +100,7 @@ public final class StandbyKeeper {
 
     private boolean avoidsBestNode;
 
-    /** Whether the last round of checks has found a better node for the running standby. */
+    /** It is true if the last round of checks has found a better node for the running standby. */
     private boolean hasBetterNode;
 
     private long checks;

@@ -3,7 +3,7 @@ package io.spg99.lifecycle.catalog;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Who pays. There is one for now. */
+/** An account pays for its tenants' usage. The catalog has exactly one. */
 public record Account(
         String id,
         String plan,

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** The catalog's only account. */
+/** Stores the catalog's only account. */
 public final class AccountRow {
 
     private final Sql sql;

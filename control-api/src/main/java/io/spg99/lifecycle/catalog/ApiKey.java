@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What is known of an API key; never the key itself.
+ * Describes an API key. It never has the key's secret.
  *
  * @param tenantId   the one tenant that it sees, with scope {@link Scope#TENANT} or {@link Scope#BRANCHES}
  * @param tenant     that tenant's name
@@ -85,7 +85,7 @@ public record ApiKey(
         return isLasting() && sql().equals(SqlAccess.OWNER);
     }
 
-    /** May do everything with what it sees. */
+    /** Returns true if the key may do everything with what it sees. */
     public boolean mayAll() {
         return permissions.containsAll(EnumSet.allOf(Permission.class));
     }

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
-/** API keys. Only hashes are stored: a lookup by hash leaks nothing useful through its timing. */
+/** Stores the API keys as hashes. A lookup by hash leaks nothing useful through its timing. */
 public final class ApiKeys {
 
     /** A key in use is written to no more often than this. */
@@ -179,7 +179,7 @@ public final class ApiKeys {
                 .thenApply(ApiKeys::first);
     }
 
-    /** The same of one that has proved itself before and is known by its id since. */
+    /** Does the same by the ID, for a key whose secret was checked earlier. */
     public CompletionStage<Optional<ApiKey>> findValid(String id) {
         return valid("WHERE k.id = ?", id, id).thenApply(ApiKeys::first);
     }
@@ -222,12 +222,12 @@ public final class ApiKeys {
                 .isEmpty();
     }
 
-    /** One of those that there are, valid or not. */
+    /** Returns the key with this ID, whether it is valid or not. */
     public CompletionStage<Optional<ApiKey>> get(String id) {
         return sql.first(SELECT + "WHERE k.id = ?", ApiKeys::key, id);
     }
 
-    /** Oldest first; without the global ones for a key that is not global itself. */
+    /** Lists the keys, oldest first. Only a global key sees the global ones. */
     public CompletionStage<Page<ApiKey>> list(ApiKey reader, int limit, long offset) {
         String filter = "WHERE (? OR k.scope <> 'global')";
         String select = SELECT + filter + " ORDER BY k.created_at, k.id";

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the audit log records about one request. It has no time, so that equal requests have equal entries.
+ * An entry has what the audit log records about one request. It has no time, so that equal requests have equal entries.
  *
  * @param readers   the narrowest scope of a key that may read it
  * @param anonymous whether the caller showed no valid key, token or secret

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The passwords of branches. Each lets the tenant's user log in to one branch, and to nothing else.
+ * Stores the passwords of branches. Each lets the tenant's user log in to one branch, and to nothing else.
  *
  * <p>SCRAM sends one salt before the client proves its password, so a branch's verifier has the salt of the tenant's.
  * That salt never changes: see {@link Tenants#rotate}.

@@ -27,7 +27,7 @@ public final class BrowserLogins {
 
     private static final Duration LINK = Duration.ofHours(12);
 
-    /** What a session is sealed for: no other secret opens as one. */
+    /** A session is sealed for this place, so no other secret opens as a session. */
     private static final String PLACE = "browser session";
 
     private static final String SIGN_IN = "sign-in in a browser";
@@ -44,7 +44,7 @@ public final class BrowserLogins {
         this.clock = clock;
     }
 
-    /** For a cookie. */
+    /** Returns a session of this key, as the value of a cookie. */
     public String session(ApiKey key) {
         String note = clock.instant().plus(SESSION).getEpochSecond() + " " + key.id();
         return Base64.getUrlEncoder().withoutPadding().encodeToString(masterKey.seal(note, PLACE));

@@ -86,14 +86,9 @@ public final class Catalog implements AutoCloseable {
         }
     }
 
-    /** For tests that read the statistics of the catalog's own connections. */
+    /** Tests read the statistics of the catalog's own connections through this. */
     Sql sql() {
         return sql;
-    }
-
-    /** For tests that look at the cache of logins. */
-    TenantLogins logins() {
-        return logins;
     }
 
     public Tenants tenants() {

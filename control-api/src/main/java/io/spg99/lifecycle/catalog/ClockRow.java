@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 /** Keeps the platform's {@link DeletionTime}, so that all nodes share it and it survives their restarts. */
 public final class ClockRow {
 
-    /** Key of the advisory lock: "spg99clk" in ASCII. A row lock would make each reader's commit a write. */
+    /** The key of the advisory lock is "spg99clk" in ASCII. A row lock would make each reader's commit a write. */
     private static final long LOCK = 0x7370673939636c6bL;
 
     private static final String WRITE = """

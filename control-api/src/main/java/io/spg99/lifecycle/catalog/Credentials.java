@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
-/** What a tenant logs in with. Never logged. */
+/** A client logs in with this user and password. The password is never logged. */
 public record Credentials(String pgUser, String password) {
     @Override
     public String toString() {

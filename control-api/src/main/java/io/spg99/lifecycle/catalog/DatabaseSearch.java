@@ -21,7 +21,7 @@ public final class DatabaseSearch {
     /** Unlike the tenant's own row, this can be in an index of the databases. */
     private static final String TENANT_NAME = "(d.spec ->> 'tenant')";
 
-    /** What the list can be ordered by. Only the names and the age have indexes, because each index slows a wake. */
+    /** The list can have these orders. Only the names and the age have indexes, because each index slows a wake. */
     public enum Order {
         NAME("d.name"),
         TENANT(TENANT_NAME),
@@ -85,7 +85,7 @@ public final class DatabaseSearch {
                         states(connection, question)));
     }
 
-    /** For an order that only the awake databases know. It reads no more sleeping ones than a page has. */
+    /** Serves an order that only the awake databases know. It reads no more sleeping ones than a page has. */
     public CompletionStage<WithAllAwake> findWithAllAwake(Question question) {
         return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> {
             Conditions ready = wanted(question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);

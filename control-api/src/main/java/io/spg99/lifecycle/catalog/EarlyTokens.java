@@ -12,7 +12,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
-/** Those that are made before there is a catalog. They are gone with this process unless {@link #moveTo} has put them there. */
+/**
+ * Holds the node tokens that are made before there is a catalog. They are gone with this process unless {@link
+ * #moveTo} has put them there.
+ */
 public final class EarlyTokens implements NodeTokens {
 
     private final Map<String, Terms> tokens = new ConcurrentHashMap<>();

@@ -18,13 +18,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** What happened to databases, in order; the newest {@link #KEPT} of it. */
+/** Stores the newest {@link #KEPT} events of the databases, in their order. */
 public final class EventRows {
 
     /** Some days of a busy installation; tens of MB. */
     static final long KEPT = 100_000;
 
-    /** Key of the advisory lock that makes the order of numbers that of visibility: "spg99evt" in ASCII. */
+    /** This advisory lock makes events visible in the order of their numbers. Its key is "spg99evt" in ASCII. */
     private static final long LOCK = 0x7370673939657674L;
 
     /**
@@ -34,7 +34,7 @@ public final class EventRows {
      */
     public record Row(long id, Optional<String> tenantId, String kind, String json) {}
 
-    /** By id of the database, which may be gone from the catalog already, else by name or id of the tenant. */
+    /** Finds an event's tenant by the database's ID. That may be gone already, and then the tenant's name or ID decides. */
     private static final String OWNER = " coalesce((SELECT tenant_id FROM catalog.database WHERE id = ?),"
             + " (SELECT id FROM catalog.tenant WHERE name = ? OR id = ? LIMIT 1))";
 
@@ -102,7 +102,7 @@ public final class EventRows {
         return sql.ofTenant(tenantId).first(error + LAST_DELETION, TEXT, tenantId, database, mayBeName);
     }
 
-    /** In order. */
+    /** Returns the events after this one, oldest first. */
     public CompletionStage<List<Row>> after(long id, int limit) {
         return sql.query(SELECT + " WHERE id > ? ORDER BY id LIMIT ?", EventRows::row, id, limit);
     }
@@ -116,7 +116,7 @@ public final class EventRows {
     public record Filter(
             Optional<String> tenantId, List<String> kinds, Optional<String> tenant, Optional<String> database) {}
 
-    /** Newest first. */
+    /** Returns the events before this one, newest first. */
     public CompletionStage<List<Row>> before(long id, Filter filter, int limit) {
         Conditions wanted = new Conditions()
                 .and("id < ? AND body ->> 'kind' = ANY (?)", id, filter.kinds())

@@ -9,7 +9,10 @@ import java.util.Set;
  * roles. Once the catalog has a format's version, a program without that format refuses to start.
  */
 public enum Format {
-    /** That of release 0.6.0, which is the floor. Every member has it, and every start records its version. */
+    /**
+     * This is the format of release 0.6.0, which is the floor. Every member has it, and every start records its
+     * version.
+     */
     V17(17, "reads-format-17", 23),
 
     /** A node without it would drop the settings that keep a copy apart from its original. */

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The table of grants. A change or a deletion revokes the grant's keys in the same transaction. */
+/** Stores the grants. A change or a deletion revokes the grant's keys in the same transaction. */
 public final class GrantRows {
 
     /** Anybody can try to sign in, so all sign-ins together get one turn in the catalog's queue. */

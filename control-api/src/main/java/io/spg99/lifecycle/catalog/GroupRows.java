@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** What operators have decided about the Safekeeper groups, and which databases each group has. */
+/** Stores what operators have decided about the Safekeeper groups, and finds the databases of each group. */
 public final class GroupRows {
 
     /** The names are stored: do not rename them. */

@@ -20,7 +20,7 @@ import org.apache.pekko.Done;
 /** The marks of unfinished imports. They are no state of a Database actor. */
 public final class ImportRows {
 
-    /** Whether the row {@code d} of {@code catalog.database} has a mark. */
+    /** This condition holds if the row {@code d} of {@code catalog.database} has a mark. */
     static final String IS_MARKED = "d.id IN (SELECT database_id FROM catalog.unfinished_import)";
 
     /** The state of the row {@code d} as the API shows it. */
@@ -114,7 +114,7 @@ public final class ImportRows {
                         hasNewFollower.compareAndSet(false, status.equals(UnfinishedImport.FOLLOWING)));
     }
 
-    /** Whether this node has stored the status {@code following} since the last call. */
+    /** Returns whether this node has stored the status {@code following} since the last call. */
     public boolean takeNewFollower() {
         return hasNewFollower.getAndSet(false);
     }

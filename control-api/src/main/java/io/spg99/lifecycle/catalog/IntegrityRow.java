@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What is known about the stored objects of one database.
+ * Says what is known about the stored objects of one database.
  *
  * @param requested what a user has asked for, until it has ended
  * @param checkedAt when the check began that made the report

@@ -13,18 +13,21 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
-/** What requests with an {@code Idempotency-Key} were answered, for a day: one that comes again gets the same, and does nothing. */
+/**
+ * Keeps the answers to requests with an {@code Idempotency-Key} for a day. A repeated request gets the same answer,
+ * and does nothing.
+ */
 public final class KeptAnswers {
 
     private static final Duration KEPT = SealedColumn.ANSWER_LIFETIME;
 
-    /** Longer than any request runs: its node has died, and the next one may begin anew. */
+    /** No request runs this long, so its node has died, and a repetition may begin anew. */
     private static final Duration ABANDONED = Duration.ofMinutes(1);
 
     /** The status of a row without an answer that must not be removed as abandoned. */
     private static final int NO_STATUS = 0;
 
-    /** What is known of a request that begins. */
+    /** Says whether a request that begins has come before. */
     public sealed interface Begun {
 
         /** It is the first: {@link #finish} or {@link #forget} must follow. */
@@ -60,7 +63,7 @@ public final class KeptAnswers {
     }
 
     /**
-     * As {@link #begin}, for a request that must not run again if its node dies before it is answered.
+     * Works like {@link #begin}, for a request that must not run again if its node dies before it is answered.
      *
      * @param longest how long it can run; after that it is {@link Begun.Unanswered}
      */
@@ -124,7 +127,7 @@ public final class KeptAnswers {
         });
     }
 
-    /** It failed for a reason that may pass: who sends it again is the first. */
+    /** Forgets a request that has failed for a passing reason, so that its repetition counts as the first. */
     public CompletionStage<Done> forget(ApiKey key, String idempotencyKey) {
         return sql.of(key.requester()).update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
     }

@@ -34,7 +34,7 @@ public final class LogRows {
 
     static final int KEPT_EACH = 10_000;
 
-    /** Some hundred MB. */
+    /** This many lines take some hundred MB. */
     private static final long KEPT = 1_000_000;
 
     /** Bounds memory to a few MB while the catalog is unavailable. */

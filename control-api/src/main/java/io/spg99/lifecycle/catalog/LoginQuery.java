@@ -58,14 +58,14 @@ final class LoginQuery {
             d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
             EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)""";
 
-    /** Whether any role of {@code d} but its owner can log in. */
+    /** This condition holds if any role of {@code d} but its owner can log in. */
     static final String HAS_OTHER_LOGINS = """
             EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
                 OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND version <> '')""";
 
     private static final String WITH_ONE = text("=");
 
-    /** For the empty name, which means all databases of the tenant. */
+    /** This query serves the empty name, which means all databases of the tenant. */
     private static final String WITH_ALL = text("<>");
 
     /** The kinds of rows, in their order. */

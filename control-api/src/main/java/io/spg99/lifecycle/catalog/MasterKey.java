@@ -41,14 +41,14 @@ public final class MasterKey {
 
     private final SecureRandom random;
 
-    /** The older key first. */
+    /** The older key comes first. */
     private volatile List<Key> keys = List.of();
 
     private MasterKey(SecureRandom random) {
         this.random = random;
     }
 
-    /** For nodes that have no use for secrets, and no key: nothing can be sealed or opened with it. */
+    /** Returns a holder without keys, for nodes that need no secrets. It seals and opens nothing. */
     public static MasterKey none(SecureRandom random) {
         return new MasterKey(random);
     }

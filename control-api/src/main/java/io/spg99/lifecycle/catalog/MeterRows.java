@@ -38,7 +38,7 @@ public final class MeterRows implements MeterStore {
 
     private static final int MINUTE = 60;
 
-    /** Key of the advisory lock with which one node at a time tidies: "spg99tdy" in ASCII. */
+    /** This advisory lock lets one node at a time tidy. Its key is "spg99tdy" in ASCII. */
     private static final long LOCK = 0x7370673939746479L;
 
     private static final String ADD = "INSERT INTO catalog.sample AS old (database_id, step, at, "
@@ -83,7 +83,7 @@ public final class MeterRows implements MeterStore {
         return Arrays.stream(Figure.values()).map(text).collect(Collectors.joining(", "));
     }
 
-    /** What is not known of one of the two is nothing in a sum; and {@code greatest} leaves it out. */
+    /** A value that one of the two rows lacks counts as zero in a sum, and {@code greatest} leaves it out. */
     private static String joined(Figure figure) {
         String form = figure.kind() == Figure.Kind.SUM
                 ? "%1$s = coalesce(old.%1$s + excluded.%1$s, old.%1$s, excluded.%1$s)"
@@ -117,7 +117,7 @@ public final class MeterRows implements MeterStore {
         return sql.one(ONLY_BATCHES, row -> new RoutineCommits.Answer(row.getBoolean(1), row.getLong(2)), mark);
     }
 
-    /** In one order on all nodes, so that none waits for another that waits for it. */
+    /** All nodes write the rows in the same order, so that they cannot deadlock. */
     private static void add(Connection connection, List<Measured> measured) throws SQLException {
         List<Measured> ordered = measured.stream()
                 .sorted(Comparator.comparing(Measured::databaseId).thenComparing(Measured::at))
@@ -144,7 +144,7 @@ public final class MeterRows implements MeterStore {
         });
     }
 
-    /** To be done every minute: notes how much is stored, forgets what is old, looks at the plan's limits. */
+    /** Notes how much is stored, deletes old rows, and checks the plan's limits. Call it every minute. */
     public CompletionStage<Done> tidy() {
         Instant now = clock.instant();
         return sql.change(connection -> {
@@ -200,7 +200,7 @@ public final class MeterRows implements MeterStore {
         return sample;
     }
 
-    /** Newest first. */
+    /** Returns a database's wakes, newest first. */
     public CompletionStage<List<Wake>> wakes(String databaseId, Instant from, int limit) {
         String select =
                 "SELECT at, phases FROM catalog.wake WHERE database_id = ? AND at >= ? ORDER BY at DESC LIMIT ?";

@@ -76,7 +76,7 @@ public final class Migrations {
 
     static final int NEWEST = Format.V18.catalogVersion();
 
-    /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
+    /** One node migrates under this advisory lock while the others wait. Its key is "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
     private Migrations() {}

@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** Those of the catalog, which has only their hashes. */
+/** Stores the node tokens in the catalog, as hashes. */
 record NodeTokenRows(Sql sql, Clock clock) implements NodeTokens {
 
-    /** After its end: who comes late is told why it is refused. */
+    /** A token is remembered this long after its end, so that a late node is told why it is refused. */
     private static final Duration REMEMBERED = Duration.ofDays(7);
 
     /** Inserts nothing if the token's key has been revoked in the meantime. */

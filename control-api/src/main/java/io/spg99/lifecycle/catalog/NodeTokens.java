@@ -9,7 +9,7 @@ import org.apache.pekko.Done;
 /** Tokens with which other machines become nodes, each of them once. */
 public interface NodeTokens {
 
-    /** What a token is worth to a node with certain roles. */
+    /** Says whether a token admits a node with certain roles. */
     sealed interface Verdict {
 
         record Good() implements Verdict {}
@@ -25,10 +25,10 @@ public interface NodeTokens {
     }
 
     /**
-     * What is known of a token.
+     * Describes a token.
      *
-     * @param roles  that a node may have who uses it; none: any
-     * @param usedAt empty until it is
+     * @param roles  those that a node may have with this token; an empty set allows all
+     * @param usedAt empty until the token is used
      * @param keyId  the API key that created it; the token ends when that key is revoked
      */
     record Terms(Set<String> roles, Instant expiresAt, Optional<Instant> usedAt, Optional<String> keyId) {

@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What an API key may do with what it sees. One without any only looks. The words are part of the public contract. */
+/**
+ * A permission says what an API key may do with what it sees. A key without any can only read. The API has these
+ * words, so they must not change.
+ */
 public enum Permission {
     CAN_CREATE_TENANT,
     /** Also read and rotate the credentials that a database is used with. */

@@ -73,7 +73,7 @@ public enum Plan {
                 .orElse(STANDARD_PAYG);
     }
 
-    /** Why nothing may wake, with this much used in the month; empty if it may. */
+    /** Returns why no database may wake with this much used in the month, if that is so. */
     Optional<String> exhausted(double cuHours, long egressBytes) {
         return limits.flatMap(limit -> {
             String used = cuHours >= limit.cuHours()

@@ -4,13 +4,13 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What an API key sees, from the widest to the narrowest. The words are part of the public contract. */
+/** A scope says what an API key sees. The widest comes first. The API has these words, so they must not change. */
 public enum Scope {
     /** Everything, also the Gateway's admin console. */
     GLOBAL,
-    /** Everything of one account. */
+    /** The key sees everything of one account. */
     ACCOUNT,
-    /** One tenant and its databases. */
+    /** The key sees one tenant and its databases. */
     TENANT,
     /** Only the branches that it has created of one database. */
     BRANCHES;

@@ -46,7 +46,7 @@ public final class Secrets {
         return API_KEY_PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes(32));
     }
 
-    /** 256 bits. */
+    /** Returns a token with 256 random bits. */
     public String nodeToken() {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes(32));
     }
@@ -65,7 +65,7 @@ public final class Secrets {
                 .toStored();
     }
 
-    /** What is stored of an API key. It has 256 random bits: no salt and no slow hash are needed. */
+    /** Returns what is stored of an API key. A key has 256 random bits, so it needs no salt and no slow hash. */
     static byte[] hash(String apiKey) {
         return Digests.sha256().digest(apiKey.getBytes(StandardCharsets.UTF_8));
     }

@@ -138,7 +138,7 @@ public final class SharedRoleRows {
                 .change(connection -> OutdatedLogins.markReplaced(connection, databaseId, outdatedLogins));
     }
 
-    /** Whether a role of the database that is not shared can log in. */
+    /** Returns whether a role of the database that is not shared can log in. */
     public CompletionStage<Boolean> hasOwnLogins(String databaseId) {
         return sql.ofDatabase(databaseId)
                 .transaction(connection ->
@@ -381,7 +381,10 @@ public final class SharedRoleRows {
                 .thenApply(found -> found.stream().findFirst());
     }
 
-    /** Returns the shared roles that can log in to the database by their IDs, or empty if it is a branch that shares none. */
+    /**
+     * Returns the shared roles that can log in to the database by their IDs, or empty if it is a branch that shares
+     * none.
+     */
     public CompletionStage<Optional<Map<String, Login>>> logins(String databaseId) {
         return sql.ofDatabase(databaseId).transaction(connection -> logins(connection, databaseId));
     }
@@ -445,7 +448,7 @@ public final class SharedRoleRows {
         return sql.ofTenant(tenantId).update("INSERT INTO catalog.first_database VALUES (?, ?)", tenantId, name);
     }
 
-    /** Whether the database shares all its roles while it has {@code shared_roles}. */
+    /** Returns whether the database shares all its roles while it has {@code shared_roles}. */
     public CompletionStage<Boolean> isSource(String databaseId) {
         return sql.ofDatabase(databaseId)
                 .transaction(connection -> exists(
@@ -458,7 +461,10 @@ public final class SharedRoleRows {
         WHERE t.pg_user = ? AND d.name = 'postgres' AND d.state <> 'creating'""", tenantUser));
     }
 
-    /** Whether a shared role that the database lacks has this name. Its server knows best about those that it has. */
+    /**
+     * Returns whether a shared role that the database lacks has this name. Its server knows best about those that it
+     * has.
+     */
     public CompletionStage<Boolean> isNameTakenElsewhere(DatabaseSpec database, String name) {
         return sql.ofTenant(database.tenantId())
                 .transaction(connection -> exists(connection, """
@@ -487,7 +493,7 @@ public final class SharedRoleRows {
                         databaseId);
     }
 
-    /** Whether the holder of a branch's password may have made the database's roles. */
+    /** Returns whether the holder of a branch's password may have made the database's roles. */
     public CompletionStage<Boolean> isFromBranch(String databaseId) {
         return sql.ofDatabase(databaseId).transaction(connection -> exists(connection, """
                 SELECT FROM catalog.role_state WHERE database_id = ? AND from_branch

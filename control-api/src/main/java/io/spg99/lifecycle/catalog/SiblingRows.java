@@ -87,7 +87,7 @@ public final class SiblingRows {
         return sql.ofTenant(caller.tenantId()).query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName);
     }
 
-    /** The same, of the databases that have this shared role. */
+    /** Does the same for the databases that have this shared role. */
     public CompletionStage<List<Entry>> page(DatabaseSpec caller, String roleId, String afterName, int limit) {
         String where = """
         WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting'

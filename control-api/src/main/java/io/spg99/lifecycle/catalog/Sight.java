@@ -2,7 +2,10 @@ package io.spg99.lifecycle.catalog;
 
 import io.spg99.compute.log.ShownText;
 
-/** What an API key sees of the texts that can quote rows, which are PostgreSQL's messages and the clients' statements. */
+/**
+ * Says what an API key sees of the texts that can quote rows, which are PostgreSQL's messages and the clients'
+ * statements.
+ */
 public enum Sight {
     VALUES,
     NO_VALUES;

@@ -25,7 +25,7 @@ import org.apache.pekko.Done;
  */
 public final class SignIns {
 
-    /** How long a choice of a grant, or the code for the command line, stays valid. */
+    /** A choice of a grant, or the code for the command line, stays valid this long. */
     public static final Duration STEP_LIMIT = Duration.ofMinutes(5);
 
     /** Each command of a CI job may sign in, and all jobs of a repository may have one subject. */

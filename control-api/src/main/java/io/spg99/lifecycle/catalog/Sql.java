@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Runs transactions on threads of its own, as many as there are connections; what waits for them is bounded. Tenants
  * take turns, so a caller says with {@link #of} or its like for whom it asks. All other requests count as one tenant.
  */
-final class Sql implements AutoCloseable {
+public final class Sql implements AutoCloseable {
 
     /** A new index reads all databases, which can take longer than a request may. */
     private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);

@@ -22,12 +22,12 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * SQL logins that end. Each is a random user and password for one database, which the Gateway maps to a role that
+ * Stores the temporary logins. Each is a random user and password for one database, which the Gateway maps to a role that
  * exists. Only the password's verifier is stored. The caller checks that the key may use the database with that access.
  */
 public final class SqlLogins {
 
-    /** How long a login lasts if the caller names no time. The key of a person's sign-in usually lasts as long. */
+    /** A login lasts this long if the caller names no time. The key of a person's sign-in usually lasts as long. */
     public static final Duration USUAL_LIFETIME = Duration.ofHours(8);
 
     public static final Duration LONGEST_LIFETIME = Duration.ofDays(30);

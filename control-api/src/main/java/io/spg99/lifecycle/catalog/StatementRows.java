@@ -15,12 +15,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.Done;
 
-/** What the statements of databases took, over all of their writers; of each database the {@link #KEPT} that were used last. */
+/**
+ * Sums the figures of a database's statements over all its writers. It keeps the {@link #KEPT} statements that each
+ * database has used last.
+ */
 public final class StatementRows {
 
     static final int KEPT = 1000;
 
-    /** With a database's id, key of the advisory lock under which its statements are changed: "stmt" in ASCII. */
+    /** A database's statements change under an advisory lock, whose keys are its ID and this number, "stmt" in ASCII. */
     private static final int LOCK = 0x73746d74;
 
     /** A database that was deleted meanwhile gets no more rows. */

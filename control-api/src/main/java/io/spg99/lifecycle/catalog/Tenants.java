@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** Tenants and their credentials. */
+/** Stores the tenants and their credentials. */
 public final class Tenants {
 
     private static final String SELECT =
@@ -72,9 +72,9 @@ public final class Tenants {
     }
 
     /**
-     * Oldest first.
+     * Lists the tenants, oldest first.
      *
-     * @param only id of the one that may be seen; empty for all
+     * @param only the ID of the only tenant that the caller may see; empty for all
      */
     public CompletionStage<Page<Tenant>> list(Optional<String> only, int limit, long offset) {
         String select = SELECT + (only.isPresent() ? " AND id = ?" : "");
@@ -88,7 +88,7 @@ public final class Tenants {
                                 : Tallies.amount(connection, Tallies.TENANTS)));
     }
 
-    /** By name, or else by id. */
+    /** Finds a tenant by its name, or else by its ID. */
     public CompletionStage<Optional<Tenant>> find(String nameOrId) {
         String select = SELECT + " AND (name = ? OR id = ?) ORDER BY (name = ?) DESC LIMIT 1";
         return sql.ofTenant(nameOrId).first(select, Tenants::tenant, nameOrId, nameOrId, nameOrId);
@@ -125,7 +125,7 @@ public final class Tenants {
         });
     }
 
-    /** Empty if there is no such tenant. */
+    /** Returns empty if there is no such tenant. */
     public CompletionStage<Optional<Credentials>> credentials(String tenantId) {
         return sql.ofTenant(tenantId)
                 .first(
@@ -135,7 +135,7 @@ public final class Tenants {
     }
 
     /**
-     * Gives a new password; the old one is void for new logins. Empty if there is no such tenant.
+     * Gives a new password; the old one is void for new logins. Returns empty if there is no such tenant.
      *
      * <p>The salt stays, because the verifiers of the tenant's branches share it. A new salt would add nothing to a
      * password of 192 random bits.

@@ -25,7 +25,7 @@ public record UnfinishedImport(
     /** Clients and stored marks have only this end of the source to say that an import follows. */
     static final String FOLLOW_SUFFIX = " (--follow)";
 
-    /** Whether the import was begun with {@code --follow}, and so may have changed its source. */
+    /** Returns whether the import was begun with {@code --follow}, and so may have changed its source. */
     @JsonProperty(value = "follow", access = JsonProperty.Access.READ_ONLY)
     public boolean follows() {
         return source.endsWith(FOLLOW_SUFFIX);

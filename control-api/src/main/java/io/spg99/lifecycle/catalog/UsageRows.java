@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
-/** What databases have used, by the hour, also those that are gone; and what the account's plan allows. */
+/** Stores by the hour what each database has used, also after its deletion, and compares that with the account's plan. */
 public final class UsageRows {
 
     private static final String CU_HOURS = "coalesce(sum(u.cu_seconds), 0) / 3600";
@@ -136,7 +136,7 @@ public final class UsageRows {
         update(connection, resume, spec.name(), spec.tenant(), spec.databaseId());
     }
 
-    /** In one order on all nodes, so that none waits for another that waits for it. */
+    /** All nodes write the rows in the same order, so that they cannot deadlock. */
     static void add(Connection connection, List<MeterStore.Used> used) throws SQLException {
         String add = """
                 INSERT INTO catalog.usage AS old (database_id, hour, cu_seconds, sent_bytes) VALUES (?, ?, ?, ?)
@@ -178,7 +178,7 @@ public final class UsageRows {
         });
     }
 
-    /** Why no database may wake now; empty if they may. As of the last look, which is a minute ago at most. */
+    /** Returns why no database may wake now, if that is so. The answer is at most a minute old. */
     public Optional<String> exhausted() {
         return exhausted;
     }

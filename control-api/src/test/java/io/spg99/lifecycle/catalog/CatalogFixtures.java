@@ -62,4 +62,8 @@ public final class CatalogFixtures {
                 Optional.empty(),
                 Optional.empty());
     }
+
+    public static Sql sqlOf(Catalog catalog) {
+        return catalog.sql();
+    }
 }

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.sqlOf;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -81,7 +82,7 @@ class ManyDatabasesTest {
     @BeforeAll
     static void fill() throws SQLException {
         catalog = open(TestPostgres.freshDatabase());
-        sql = catalog.sql();
+        sql = sqlOf(catalog);
         // A vacuum at a random moment would change the costs of the plans.
         for (String table : List.of("database", "tenant", "integrity", "tally")) {
             run("ALTER TABLE catalog." + table + " SET (autovacuum_enabled = off)");

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.addDatabase;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.catalogSettings;
 import static io.spg99.lifecycle.catalog.CatalogFixtures.databaseSpec;
+import static io.spg99.lifecycle.catalog.CatalogFixtures.sqlOf;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -146,13 +147,13 @@ class SqlLoginsTest {
     }
 
     private long rows() {
-        return get(catalog.sql().one("SELECT count(*) FROM catalog.sql_login", Queries.NUMBER));
+        return get(sqlOf(catalog).one("SELECT count(*) FROM catalog.sql_login", Queries.NUMBER));
     }
 
     /** Stores logins of the key without computing a verifier for each. */
     private List<String> copies(int count) {
         String id = create(key, SqlAccess.READ, MINUTE).id();
-        return get(catalog.sql().query("""
+        return get(sqlOf(catalog).query("""
                 INSERT INTO catalog.sql_login
                 SELECT left(md5(n::text), 20), 'spg99_' || left(md5(n::text), 20), verifier, key_id, database_id, sql_access,
                        created_at, expires_at
@@ -179,7 +180,7 @@ class SqlLoginsTest {
     void givenALoginOfFormat15_thenItIsRead() {
         String user = "spg99_0123456789abcdef0123.tnt_abcdefghij";
         String verifier = "SCRAM-SHA-256$4096:c2FsdA==$c3RvcmVk:c2VydmVy";
-        get(catalog.sql().update("""
+        get(sqlOf(catalog).update("""
                 INSERT INTO catalog.sql_login
                 VALUES ('0123456789abcdef0123', ?, ?, ?, ?, 'read', '2027-01-01 00:00Z', '2999-01-01 00:00Z')""", user, verifier, key.id(), app.databaseId()));
 
@@ -259,9 +260,9 @@ class SqlLoginsTest {
         SqlLogins.Login login = create(key, SqlAccess.OWNER, MINUTE);
         assertTrue(find(login.user()).isPresent());
 
-        get(catalog.sql().update("DELETE FROM catalog.sql_login"));
+        get(sqlOf(catalog).update("DELETE FROM catalog.sql_login"));
 
-        Awaitility.await("an empty cache").until(() -> catalog.logins().temporaryCount() == 0);
+        Awaitility.await("an empty cache").until(() -> cachedLogins() == 0);
     }
 
     @Test
@@ -277,7 +278,7 @@ class SqlLoginsTest {
                 List.of(later),
                 get(catalog.sqlLogins().list(app, Optional.empty(), 10, 0)).items());
         assertEquals(1, rows());
-        Awaitility.await("an empty cache").until(() -> catalog.logins().temporaryCount() == 0);
+        Awaitility.await("an empty cache").until(() -> cachedLogins() == 0);
     }
 
     @Test
@@ -329,5 +330,9 @@ class SqlLoginsTest {
 
         now.set(now.get().plus(Duration.ofHours(2)));
         assertNotEquals(second, get(logins.shared(key, app, SqlAccess.READ)));
+    }
+
+    private int cachedLogins() {
+        return ((TenantLogins) catalog.directory()).temporaryCount();
     }
 }

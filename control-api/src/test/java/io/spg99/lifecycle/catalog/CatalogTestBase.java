@@ -48,11 +48,11 @@ public abstract class CatalogTestBase {
         }
     }
 
-    protected CatalogSettings settings(Duration ttl) {
+    protected final CatalogSettings settings(Duration ttl) {
         return catalogSettings(url, "postgres", "", 3, HANG, 100, ttl, 10, Duration.ofHours(1));
     }
 
-    protected Catalog open() {
+    protected final Catalog open() {
         try {
             return Catalog.open(settings(Duration.ofMinutes(1)), new MasterKey(key, RANDOM), RANDOM, Clock.systemUTC());
         } catch (SQLException e) {

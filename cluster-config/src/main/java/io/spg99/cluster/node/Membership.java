@@ -75,13 +75,9 @@ final class Membership {
     /**
      * Starts an ActorSystem, which tries to join until a seed answers.
      *
-     * @param own settings of this member's parts
+     * @param common the user's settings with their defaults
+     * @param own    the settings that the node decides itself
      */
-    static <T> ActorSystem<T> begin(MemberSettings settings, Behavior<T> guardian, Map<String, Object> own) {
-        return begin(settings, guardian, SettingsFile.withDefaults(settings.settings()), own);
-    }
-
-    /** @param common the user's settings with their defaults */
     static <T> ActorSystem<T> begin(
             MemberSettings settings, Behavior<T> guardian, Config common, Map<String, Object> own) {
         List<Setup> setups = new ArrayList<>(List.of(BootstrapSetup.create(config(settings, common, own))));
@@ -140,11 +136,7 @@ final class Membership {
     }
 
     /** Returns the whole configuration of a member. */
-    static Config config(MemberSettings settings) {
-        return config(settings, SettingsFile.withDefaults(settings.settings()), Map.of());
-    }
-
-    private static Config config(MemberSettings settings, Config common, Map<String, Object> parts) {
+    static Config config(MemberSettings settings, Config common, Map<String, Object> parts) {
         Map<String, Object> own = new HashMap<>(parts);
         List<String> roles =
                 new ArrayList<>(settings.roles().stream().map(Role::word).toList());

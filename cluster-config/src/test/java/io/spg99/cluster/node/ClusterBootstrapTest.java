@@ -78,7 +78,7 @@ class ClusterBootstrapTest {
 
     /** @param asked to let it in */
     private ActorSystem<?> start(int node, List<String> asked) throws IOException {
-        ActorSystem<Void> system = Membership.begin(settings(node, asked), Behaviors.empty(), Map.of());
+        ActorSystem<Void> system = NodeFixtures.beginMember(settings(node, asked), Behaviors.empty(), Map.of());
         systems.add(system);
         ClusterBootstrap.follow(system, settings(node, seeds()), file(node), Set::of, ForkJoinPool.commonPool());
         return system;

@@ -60,7 +60,7 @@ class FloorTest {
         MemberSettings member =
                 new MemberSettings(Set.of(Role.CONTROL), HOST, HOST, 0, List.of(), Optional.empty(), SETTINGS, 0);
         Config config =
-                Membership.config(member).withValue("pekko.cluster.roles", ConfigValueFactory.fromIterable(roles));
+                NodeFixtures.configOf(member).withValue("pekko.cluster.roles", ConfigValueFactory.fromIterable(roles));
         ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "spg99", config);
         systems.add(system);
         Cluster.get(system).manager().tell(Join.create(systems.getFirst().address()));

@@ -2,8 +2,11 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
 
 /** Values for tests, with the usual defaults for what a test does not care about. */
 public final class NodeFixtures {
@@ -13,5 +16,14 @@ public final class NodeFixtures {
     public static MemberSettings memberSettings(
             Set<Role> roles, String host, int port, List<String> seeds, Config settings) {
         return new MemberSettings(roles, host, host, port, seeds, Optional.empty(), settings, 0);
+    }
+
+    public static <T> ActorSystem<T> beginMember(
+            MemberSettings settings, Behavior<T> guardian, Map<String, Object> own) {
+        return Membership.begin(settings, guardian, SettingsFile.withDefaults(settings.settings()), own);
+    }
+
+    static Config configOf(MemberSettings settings) {
+        return Membership.config(settings, SettingsFile.withDefaults(settings.settings()), Map.of());
     }
 }

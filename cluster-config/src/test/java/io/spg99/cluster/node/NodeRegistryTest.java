@@ -86,7 +86,7 @@ class NodeRegistryTest {
     private Running start(String name, String... seeds) throws IOException {
         MemberSettings settings = memberSettings(
                 Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, List.of(seeds), ConfigFactory.parseString(PATIENT));
-        ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
+        ActorSystem<Void> system = NodeFixtures.beginMember(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         Path data = Files.createDirectories(directory.resolve(name));
         Drain drain = new Drain(system.settings().config());
         NodeList nodes = new NodeList(

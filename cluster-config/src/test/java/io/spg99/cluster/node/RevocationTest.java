@@ -106,7 +106,7 @@ class RevocationTest {
                 Optional.of(member(name)),
                 ConfigFactory.parseString(SETTINGS),
                 0);
-        ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
+        ActorSystem<Void> system = NodeFixtures.beginMember(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         Revocations revocations =
                 new Revocations(system, name, directory.resolve(name), List.of(TlsIdentity.MEMBER), blocking);
         NodeList nodes = new NodeList(

@@ -105,7 +105,7 @@ class RotationPartTest {
                 Optional.of(pki.internal(TlsIdentity.MEMBER)),
                 ConfigFactory.parseString("pekko.cluster.failure-detector.acceptable-heartbeat-pause = 20s"),
                 0);
-        ActorSystem<Void> system = Membership.begin(member, Behaviors.empty(), Map.of());
+        ActorSystem<Void> system = NodeFixtures.beginMember(member, Behaviors.empty(), Map.of());
         systems.add(system);
         Awaitility.await("the member is up")
                 .until(() -> Cluster.get(system).selfMember().status().equals(MemberStatus.up()));

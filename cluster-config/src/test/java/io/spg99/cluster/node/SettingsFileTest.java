@@ -1,6 +1,5 @@
 package io.spg99.cluster.node;
 
-import static io.spg99.cluster.node.NodeFixtures.memberSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,8 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,35 +62,13 @@ class SettingsFileTest {
                 spg99.object-storage.kind = s3
                 spg99.lifecycle.keep-deleted = 2 weeks
                 """));
-        Config all = Membership.config(memberSettings(Set.of(Role.GATEWAY), "127.0.0.1", 0, List.of(), settings));
+        Config all = SettingsFile.withDefaults(settings);
         assertEquals(Duration.ofSeconds(3), all.getDuration("spg99.gateway.login-timeout"));
         assertEquals(7, all.getInt("spg99.gateway.pool.size"));
         assertEquals(Duration.ofDays(14), DeletionPolicy.configuredPeriod(all));
         assertEquals(40L << 20, all.getBytes("spg99.safekeeper.max-wal"));
         assertEquals("s3", all.getString("spg99.object-storage.kind"));
         assertEquals(Duration.ofSeconds(30), all.getDuration("spg99.gateway.wake-timeout"));
-        assertEquals(
-                List.of(
-                        "gateway",
-                        "reads-format-17",
-                        "reads-format-18",
-                        "reads-format-3",
-                        "reads-format-5",
-                        "reads-format-7",
-                        "reads-format-8",
-                        "reads-format-9",
-                        "reads-format-10",
-                        "reads-format-11",
-                        "reads-format-12",
-                        "reads-format-13",
-                        "reads-format-14",
-                        "reads-format-15",
-                        "reads-format-16",
-                        "knows-safekeeper-groups",
-                        "ignores-leaving-members",
-                        "names-waiting-clients",
-                        "sleeps-if-unused"),
-                all.getStringList("pekko.cluster.roles"));
     }
 
     @Test

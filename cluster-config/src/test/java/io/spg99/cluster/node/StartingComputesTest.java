@@ -44,7 +44,7 @@ class StartingComputesTest {
         List<String> seeds = systems.stream()
                 .map(first -> HOST + ":" + first.address().getPort().orElseThrow())
                 .toList();
-        systems.add(Membership.begin(
+        systems.add(NodeFixtures.beginMember(
                 memberSettings(Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, seeds, ConfigFactory.parseString(SETTINGS)),
                 Behaviors.empty(),
                 Map.of()));

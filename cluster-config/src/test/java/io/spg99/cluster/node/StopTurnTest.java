@@ -80,7 +80,7 @@ class StopTurnTest {
                 0,
                 seeds,
                 ConfigFactory.parseString("pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s"));
-        ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
+        ActorSystem<Void> system = NodeFixtures.beginMember(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         NodeList nodes = new NodeList(
                 system, name, 0, Optional.empty(), new Drain(system.settings().config()), Optional.empty(), threads);
         AtomicBoolean ready = new AtomicBoolean(isReady);

@@ -57,7 +57,7 @@ final class TestMembers implements AfterEachCallback {
                 .limit(1)
                 .map(first -> HOST + ":" + first.address().getPort().orElseThrow())
                 .toList();
-        ActorSystem<T> system = Membership.begin(
+        ActorSystem<T> system = NodeFixtures.beginMember(
                 new MemberSettings(Set.of(role), HOST, HOST, 0, seeds, tls, settings, 0), guardian, own);
         systems.add(system);
         return system;

@@ -8,9 +8,6 @@ import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
 
-/** As the API has it; told before anything is sent. */
-export const NAME = '[A-Za-z_][A-Za-z0-9_$\\-]{0,62}';
-
 /** @param {Database} database */
 export function canWake(database) {
   return may('can_scale') && ['stopped', 'stopping', 'error'].includes(database.state);

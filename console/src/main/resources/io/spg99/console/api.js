@@ -161,3 +161,8 @@ export function pathOf({ tenant, name }) {
 export function addressOf({ tenant, name }) {
   return `#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}`;
 }
+
+/** @param {{tenant: string, name: string}} database @param {string} part a page of the database */
+export function partAddress(database, part) {
+  return part === 'overview' ? addressOf(database) : `${addressOf(database)}/${part}`;
+}

@@ -2,11 +2,10 @@
 
 import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { get } from './api.js';
+import { get, partAddress } from './api.js';
 import { familyOf, shortened } from './family.js';
 import { count, moment } from './format.js';
 import * as live from './live.js';
-import { partAddress } from './tabs.js';
 import { ask, branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from './ui.js';
 import { t } from './words.js';
 import './words-history.js';

@@ -1,12 +1,12 @@
 // Creates branches and previews, and ends previews.
 
 import { html, nothing } from 'lit-html';
-import { NAME } from './actions.js';
 import { addressOf, get, patch, pathOf, post, remove } from './api.js';
 import { access, certificateNote, plainUrl } from './connect.js';
 import { branchPoint, broughtBackView, momentView } from './history-texts.js';
 import { isPreview, PREVIEW_LIFE_MS, previewName } from './lineage.js';
 import { NOW } from './moments.js';
+import { NAME } from './names.js';
 import { awaitEnd, cancel, settled } from './outcome.js';
 import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';

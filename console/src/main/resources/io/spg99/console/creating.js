@@ -1,8 +1,8 @@
 // The dialog that creates a database.
 
 import { html, nothing } from 'lit-html';
-import { NAME } from './actions.js';
 import { addressOf, get, post, put } from './api.js';
+import { NAME } from './names.js';
 import { PROFILES, profileText } from './profiles.js';
 import { holder, may } from './rights.js';
 import { ask, say } from './ui.js';

@@ -1,11 +1,11 @@
 // Lists the deleted databases whose data is kept, and undeletes or purges them.
 
 import { html, nothing } from 'lit-html';
-import { NAME } from './actions.js';
 import { addressOf, get, pathOf, post, remove } from './api.js';
 import { askByName } from './confirming.js';
 import { ago, moment, size } from './format.js';
 import * as live from './live.js';
+import { NAME } from './names.js';
 import { holder, may } from './rights.js';
 import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';

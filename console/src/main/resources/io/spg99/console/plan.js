@@ -5,7 +5,6 @@ import { count, milliseconds, size } from './format.js';
 import { allSteps, blocksOf, stepOf } from './plan-steps.js';
 import { t } from './words.js';
 import './words-data.js';
-import './words-monitoring.js';
 
 /** @typedef {import('./plan-steps.js').Node} Node */
 /** @typedef {import('./plan-steps.js').Step} Step */

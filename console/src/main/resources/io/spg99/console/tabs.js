@@ -1,7 +1,7 @@
 // The tabs of a database, and the pages in them.
 
 import { html, nothing } from 'lit-html';
-import { addressOf } from './api.js';
+import { partAddress } from './api.js';
 import { LaterPage, withStyle } from './later.js';
 import { OverviewPage } from './overview.js';
 import { holder, mayReadAll, mayRunSql, sqlAccess } from './rights.js';
@@ -63,11 +63,6 @@ function withSql(isAllowed, module, create) {
   return isAllowed
     ? later('data.css', module, create)
     : { open() {}, close() {}, view: () => html`<section class="card"><p>${t(holder().sql ? 'little_sql' : 'no_sql', { sql: sqlAccess() })}</p></section>` };
-}
-
-/** @param {{tenant: string, name: string}} database @param {string} part one of {@link PARTS} */
-export function partAddress(database, part) {
-  return part === 'overview' ? addressOf(database) : `${addressOf(database)}/${part}`;
 }
 
 /** @param {import('./types.js').Database} database @param {string} open one of {@link PARTS} */

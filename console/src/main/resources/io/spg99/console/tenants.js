@@ -1,8 +1,8 @@
 // Tenants: who owns databases, and what they log in with.
 
 import { html, nothing } from 'lit-html';
-import { NAME } from './actions.js';
 import { get, post, remove } from './api.js';
+import { NAME } from './names.js';
 import { askByName } from './confirming.js';
 import { moment } from './format.js';
 import * as live from './live.js';

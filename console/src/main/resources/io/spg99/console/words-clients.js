@@ -45,6 +45,10 @@ const CLIENT_WORDS = {
     awake_platform: 'SPG99 itself has used it, to answer a request.',
     use_connections: 'Open connections: {count}.',
     use_unknown: 'The Console could not check who uses the database.',
+    falling_asleep: '{name} is falling asleep. The next connection wakes it.',
+    restart_title: 'Restart {name}?',
+    restart_hint: 'A new PostgreSQL server replaces the current one. Transactions that need more than a second fail, and committed data is kept.',
+    restarted: '{name} gets a new server.',
     stop_title: 'Stop {name} while it is in use?',
     stop_hint:
       'Open transactions are rolled back, and running jobs fail. Sessions with locks or temporary tables end, and really unlogged tables lose their rows. The next statement wakes the database again.',
@@ -92,6 +96,10 @@ const CLIENT_WORDS = {
     awake_platform: 'К базе обращалась сама SPG99, чтобы выполнить запрос.',
     use_connections: 'Открытых соединений: {count}.',
     use_unknown: 'Не удалось проверить, кто пользуется базой.',
+    falling_asleep: '{name} засыпает. Следующее соединение её разбудит.',
+    restart_title: 'Перезапустить {name}?',
+    restart_hint: 'Текущий сервер PostgreSQL будет заменён новым. Транзакции, которым нужно больше секунды, прервутся. Зафиксированные данные сохранятся.',
+    restarted: '{name} получает новый сервер.',
     stop_title: 'Остановить {name}, хотя база используется?',
     stop_hint:
       'Открытые транзакции откатятся, а выполняемые задания прервутся. Сеансы с блокировками или временными таблицами завершатся, а действительно нежурналируемые таблицы потеряют строки. Следующий запрос снова разбудит базу.',

@@ -1,4 +1,4 @@
-// The texts of the tabs Queries and Logs, and of plans. They are fetched with those, and added to the others.
+// The texts of the tabs Queries and Logs. They are fetched with those, and added to the others.
 
 import { WORDS } from './words.js';
 
@@ -12,9 +12,6 @@ const MONITORING_WORDS = {
     q_rows: 'Rows',
     q_blocks_read: 'Blocks read',
     download: 'Download',
-    plan_cost: 'estimated cost {cost}',
-    plan_expected: '{count} expected',
-    plan_share: 'This step’s share of the total',
     running_now: 'Running now',
     nothing_runs: 'No statement is running.',
     nothing_runs_asleep: 'The database runs no statement: it is asleep.',
@@ -51,9 +48,6 @@ const MONITORING_WORDS = {
     q_rows: 'Строки',
     q_blocks_read: 'Прочитано блоков',
     download: 'Скачать',
-    plan_cost: 'оценка стоимости {cost}',
-    plan_expected: 'ожидалось: {count}',
-    plan_share: 'Доля этого шага в общем итоге',
     running_now: 'Выполняются сейчас',
     nothing_runs: 'Сейчас запросов нет.',
     nothing_runs_asleep: 'Запросов нет: база спит.',

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkContact, contact, isLost, onContactChange } from './contact.js';
-import { poll } from './polling.js';
+import { checkContact, contact, isLost, onContactChange } from './api/contact.js';
+import { poll } from './api/polling.js';
 
 const READY = { ready: true, roles: {}, status: 'ready', problems: [] };
 

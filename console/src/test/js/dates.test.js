@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { contentOf } from './cells.js';
-import { dateReadings, hasShortYear, readDate } from './dates.js';
+import { contentOf } from './csv/cells.js';
+import { dateReadings, hasShortYear, readDate } from './csv/dates.js';
 
 let state = Number(BigInt.asUintN(30, BigInt(process.env.SEED))) + 1;
 function random(below) {

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { familyOf, shortened } from './family.js';
-import { isPreview, nested, previewName } from './lineage.js';
-import { DAY, HOUR, localText } from './local-time.js';
-import { lsnDistance } from './lsn.js';
-import { clusters, commitsAfter, rangeAround, ticks, withOlderCommits } from './marks.js';
-import { NOW, parseExpiry, parseMoment, utcText } from './moments.js';
+import { isPreview, nested, previewName } from './api/lineage.js';
+import { DAY, HOUR, localText } from './api/local-time.js';
+import { familyOf, shortened } from './history/family.js';
+import { lsnDistance } from './history/lsn.js';
+import { clusters, commitsAfter, rangeAround, ticks, withOlderCommits } from './history/marks.js';
+import { NOW, parseExpiry, parseMoment, utcText } from './history/moments.js';
 
 process.env.TZ = 'Europe/Berlin';
 

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findSheet } from './sheet.js';
-import { decode, findEncoding, records } from './spreadsheet.js';
-import { findConventions, listChanges, MAX_CHANGES, prepare, survey } from './upload.js';
-import { valueFor } from './values.js';
+import { findSheet } from './csv/sheet.js';
+import { decode, findEncoding, records } from './csv/spreadsheet.js';
+import { findConventions, listChanges, MAX_CHANGES, prepare, survey } from './csv/upload.js';
+import { valueFor } from './csv/values.js';
 
 const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D', timestamptz: 'D' };
 

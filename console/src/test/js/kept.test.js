@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mayHavePassword } from './kept.js';
+import { mayHavePassword } from './sql/kept.js';
 
 test('a statement with a password is recognized', () => {
   for (const text of [

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_VALUES } from './column-survey.js';
-import { findMisfits, kindOfType, Repairs } from './misfits.js';
-import { findConventions, prepare, survey } from './upload.js';
+import { MAX_VALUES } from './csv/column-survey.js';
+import { findMisfits, kindOfType, Repairs } from './csv/misfits.js';
+import { findConventions, prepare, survey } from './csv/upload.js';
 
 const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D' };
 

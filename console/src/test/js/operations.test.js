@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf, withoutRepeatedJobEvents } from './activity-rows.js';
-import { awaitEnd, mayCancel } from './outcome.js';
-import { may, setHolder } from './rights.js';
+import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf, withoutRepeatedJobEvents } from './activity/activity-rows.js';
+import { awaitEnd, mayCancel } from './api/outcome.js';
+import { may, setHolder } from './api/rights.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
-const { hasText, t } = await import('./words.js');
+const { hasText, t } = await import('./ui/words.js');
 
 const at = (second) => new Date(second * 1000).toISOString();
 const record = (id, second, state = 'succeeded') => ({ id, state, started_at: at(second) });

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT, defaultLimits, fieldValue, grouped } from './setting-values.js';
+import { DEFAULT, defaultLimits, fieldValue, grouped } from './settings/setting-values.js';
 
 const saved = new Map([['spg99.language', 'en']]);
 Object.defineProperty(globalThis, 'localStorage', { value: { getItem: (name) => saved.get(name), setItem: (name, value) => saved.set(name, value) } });
-const { duration, milliseconds, size } = await import('./format.js');
-const { switchLanguage } = await import('./words.js');
+const { duration, milliseconds, size } = await import('./ui/format.js');
+const { switchLanguage } = await import('./ui/words.js');
 
 let state = Number(BigInt.asUintN(30, BigInt(process.env.SEED))) + 1;
 function random(below) {

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { indented } from './json.js';
-import { edited, withLineFeeds } from './line-ends.js';
-import { allSteps, stepOf } from './plan-steps.js';
-import { queryFor, selectionIn } from './table-address.js';
+import { indented } from './data/json.js';
+import { allSteps, stepOf } from './sql/plan-steps.js';
+import { edited, withLineFeeds } from './tables/line-ends.js';
+import { queryFor, selectionIn } from './tables/table-address.js';
 
 const SEED = process.env.SEED;
 let state = Number(BigInt.asUintN(31, BigInt(SEED)));

@@ -10,12 +10,12 @@ const ownFetch = fetch;
 globalThis.fetch = (path, options) => ownFetch(API + path, { ...options, headers: { ...options.headers, Authorization: `Bearer ${KEY}` } });
 Object.defineProperty(globalThis, 'localStorage', { value: { getItem: () => 'en' } });
 
-const { post, postForStream } = await import('./api.js');
-const { describeTable } = await import('./catalog.js');
-const { csv } = await import('./csv.js');
-const { ImportJob } = await import('./import-job.js');
-const { transact } = await import('./session.js');
-const { allRows, quoted } = await import('./statements.js');
+const { post, postForStream } = await import('./api/api.js');
+const { describeTable } = await import('./data/catalog.js');
+const { csv } = await import('./csv/csv.js');
+const { ImportJob } = await import('./csv/import-job.js');
+const { transact } = await import('./data/session.js');
+const { allRows, quoted } = await import('./data/statements.js');
 
 let state = Number(BigInt.asUintN(31, BigInt(SEED)));
 const below = (limit) => ((state = (Math.imul(state, 1103515245) + 12345) >>> 0) >>> 8) % limit;

@@ -19,7 +19,7 @@ class AuditWordsTest {
 
     @Test
     void everyRecordedChangeOfTheApiHasAText() throws IOException {
-        String words = Files.readString(ConsoleSourcesTest.SOURCES.resolve("words-audit.js"));
+        String words = Files.readString(ConsoleSourcesTest.SOURCES.resolve("audit/words-audit.js"));
         List<String> actions = CHANGE.matcher(Files.readString(API))
                 .results()
                 .map(found -> found.group(1))
@@ -36,7 +36,7 @@ class AuditWordsTest {
     /** The API's document does not list the Console's own routes. */
     @Test
     void everyRecordedActionOfASessionHasAText() throws IOException {
-        String words = Files.readString(ConsoleSourcesTest.SOURCES.resolve("words-audit.js"));
+        String words = Files.readString(ConsoleSourcesTest.SOURCES.resolve("audit/words-audit.js"));
         for (String action : List.of("logIn", "logOut", "signIn", "confirmLogin")) {
             assertTrue(words.contains("audit_" + action + ":"), action);
         }

@@ -52,8 +52,8 @@ class ConsoleSourcesTest {
     @Test
     void everyLanguageHasEveryTextAndEveryTextThatIsUsedExists() throws IOException {
         Pattern firstPageKey = Pattern.compile("(?m)^  (\\w+):\\s");
-        Set<String> english = names(firstPageKey, Files.readString(SOURCES.resolve("words-en.js")));
-        assertEquals(english, names(firstPageKey, Files.readString(SOURCES.resolve("words-ru.js"))));
+        Set<String> english = names(firstPageKey, Files.readString(SOURCES.resolve("ui/words-en.js")));
+        assertEquals(english, names(firstPageKey, Files.readString(SOURCES.resolve("ui/words-ru.js"))));
         // The formatter moves a long text to the line after its name.
         Pattern key = Pattern.compile("(?m)^    (\\w+):\\s");
         try (DirectoryStream<Path> files = Files.newDirectoryStream(SOURCES, "words-???*.js")) {

@@ -16,7 +16,7 @@ class CsvTest {
     void givenCellsThatLookLikeFormulas_whenExported_thenTextStaysTextAndNumbersStayNumbers(@TempDir Path directory)
             throws Exception {
         assumeTrue(ConsoleSourcesTest.isInstalled("node"), "needs Node to run the Console's JavaScript");
-        Files.copy(ConsoleSourcesTest.SOURCES.resolve("csv.js"), directory.resolve("csv.mjs"));
+        Files.copy(ConsoleSourcesTest.SOURCES.resolve("csv/csv.js"), directory.resolve("csv.mjs"));
         Path program = Files.writeString(directory.resolve("export.mjs"), """
                 import { csv } from './csv.mjs';
                 process.stdout.write(csv({

@@ -199,7 +199,7 @@ class ConsoleActionsIT {
                 };
                 window.upgrade = async name => {
                   const page = document.querySelector('script[type=module]').src;
-                  (await import(new URL('upgrading.js', page))).askToUpgrade({tenant: 'staged', name, id: name}, 18);
+                  (await import(new URL('../settings/upgrading.js', page))).askToUpgrade({tenant: 'staged', name, id: name}, 18);
                 };
                 upgrade('left');""");
         try {

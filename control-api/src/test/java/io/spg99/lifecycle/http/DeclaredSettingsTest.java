@@ -48,14 +48,14 @@ class DeclaredSettingsTest {
             assertTrue(!(rule instanceof Rule.Guard guard)
                     || Permission.parse(guard.permission()).isPresent());
         }
-        assertHasText("words-en.js", setting.field());
+        assertHasText("ui/words-en.js", setting.field());
     }
 
     @ParameterizedTest
     @EnumSource
     void aDeclarationHasAGroupWithAHeadingAndAHint(DatabaseSetting setting) {
-        assertHasText("words-settings.js", "settings_" + setting.group().word());
-        assertHasText("words-settings.js", setting.field() + "_hint");
+        assertHasText("settings/words-settings.js", "settings_" + setting.group().word());
+        assertHasText("settings/words-settings.js", setting.field() + "_hint");
     }
 
     private static void assertHasText(String file, String name) {

@@ -164,7 +164,7 @@ class OpenApiTest {
     /** What somebody did is told in the Console's words. */
     @Test
     void theConsoleHasWordsForEachOperationThatIsLogged() throws IOException {
-        String words = consoleFile("words-en.js") + consoleFile("words-activity.js");
+        String words = consoleFile("ui/words-en.js") + consoleFile("activity/words-activity.js");
         // Those of statements are not logged, nor is who joins or signs in with a token instead of a key.
         // A sleep has an event of its own.
         Set<String> unlogged = Set.of(

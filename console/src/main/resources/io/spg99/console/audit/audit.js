@@ -1,0 +1,172 @@
+// The audit log: who changed what, newest first.
+
+import { html, nothing } from 'lit-html';
+import { get } from '../api/api.js';
+import { platform } from '../api/rights.js';
+import { count, moment } from '../ui/format.js';
+import { emptyView, failedView, listView, loadingView, update } from '../ui/ui.js';
+import { hasText, t } from '../ui/words.js';
+import './words-audit.js';
+import '../settings/words-settings.js';
+
+/**
+ * @typedef {object} Entry
+ * @property {string} at
+ * @property {string | null} key_id
+ * @property {string | null} key_name
+ * @property {string | null} [person]
+ * @property {string | null} [run] of a CI job
+ * @property {string} client
+ * @property {string | null} address
+ * @property {string | null} forwarded_for
+ * @property {string} action
+ * @property {string | null} tenant
+ * @property {string | null} database
+ * @property {string | null} target
+ * @property {{name: string, value: string | null}[]} fields
+ * @property {{setting: string, from: string, to: string}[]} changes
+ * @property {string} result
+ * @property {string | null} error
+ * @property {number} count
+ */
+
+const PAGE_SIZE = 100;
+
+/** These fields carry SQL, whose commands the entry names. */
+const CARRIERS = ['query', 'queries', 'script', 'params'];
+
+/** These fields say nothing about what was done. */
+const INCIDENTAL = ['id', 'limit', 'offset', 'link', 'code', 'state', 'iss', 'challenge', 'secret', 'id_token'];
+
+const HEADINGS = ['audit_action', 'audit_object', 'api_key', 'audit_origin', 'audit_result', 'when'];
+
+export class AuditPage {
+  /** @param {URLSearchParams} query can name a person */
+  constructor(query) {
+    /** @type {Entry[] | undefined} */
+    this.entries = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    /** The next page begins below this ID. @type {number | null} */
+    this.next = null;
+    this.person = query.get('person') ?? '';
+    this.filter = new URLSearchParams(this.person ? { person: this.person } : {});
+    /** Counts the requests, so that a late answer to an earlier filter is ignored. */
+    this.requests = 0;
+  }
+
+  open() {
+    this.load();
+  }
+
+  close() {}
+
+  /** @param {number | null} [before] without it, the first page replaces all entries */
+  async load(before) {
+    const request = ++this.requests;
+    const query = new URLSearchParams(this.filter);
+    query.set('limit', String(PAGE_SIZE));
+    if (before) {
+      query.set('before', String(before));
+    }
+    const earlier = before ? (this.entries ?? []) : [];
+    try {
+      /** @type {{items: Entry[], next_before: number | null}} */
+      const page = await get(`/v2/audit?${query}`);
+      if (request === this.requests) {
+        this.entries = [...earlier, ...page.items];
+        this.next = page.next_before;
+        this.problem = undefined;
+      }
+    } catch (error) {
+      if (request === this.requests) {
+        this.problem = error;
+      }
+    }
+    update();
+  }
+
+  /** @param {Event} event */
+  applyFilter(event) {
+    event.preventDefault();
+    const form = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget));
+    const object = String(form.get('object'));
+    this.filter = new URLSearchParams({
+      [object.includes('/') ? 'database' : 'tenant']: object.replaceAll(' ', ''),
+      key: String(form.get('key')),
+      result: String(form.get('result')),
+    });
+    if (form.get('person')) {
+      this.filter.set('person', String(form.get('person')).trim());
+    }
+    this.load();
+  }
+
+  view() {
+    const apply = (/** @type {Event} */ event) => this.applyFilter(event);
+    return html`<header class="title"><h1>${t('audit')}</h1></header>
+      <form class="filters audit-filters" @submit=${apply} @change=${apply}>
+        ${['object', 'key'].map(
+          (name) =>
+            html`<input name=${name} placeholder=${t(`audit_filter_${name}`)} aria-label=${t(`audit_filter_${name}`)} autocomplete="off" spellcheck="false" />`,
+        )}
+        ${platform.hasSignIns || this.person ? this.personView() : nothing}
+        <select name="result" aria-label=${t('audit_result')}>
+          <option value="">${t('audit_all_results')}</option>
+          ${['ok', 'refused', 'failed'].map((result) => html`<option value=${result}>${t(`audit_${result}`)}</option>`)}
+        </select>
+        <button class="quiet" type="submit">${t('search')}</button>
+      </form>
+      ${this.entriesView()}`;
+  }
+
+  personView() {
+    const label = t('audit_filter_person');
+    return html`<input name="person" value=${this.person} placeholder=${label} aria-label=${label} autocomplete="off" spellcheck="false" />`;
+  }
+
+  entriesView() {
+    if (this.problem) {
+      return failedView(this.problem, () => this.load());
+    }
+    if (!this.entries) {
+      return loadingView();
+    }
+    if (this.entries.length === 0) {
+      return emptyView(t('audit_none'), '');
+    }
+    return html`<div class="audit">${listView(HEADINGS, this.entries.map(cells))}</div>
+      ${this.next ? html`<button class="quiet" @click=${() => this.load(this.next)}>${t('older')}</button>` : nothing}`;
+  }
+}
+
+/** @param {Entry} entry */
+function cells(entry) {
+  const object = [entry.tenant, entry.database, entry.target].filter(Boolean).join(' / ');
+  const address = entry.forwarded_for ? t('audit_proxy', { client: entry.forwarded_for, proxy: entry.address }) : entry.address;
+  return [
+    html`<span title=${entry.action}>${hasText(`audit_${entry.action}`) ? t(`audit_${entry.action}`) : entry.action}</span>${details(entry).map((line) => html`<small>${line}</small>`)}`,
+    object ? html`<span class="text">${object}</span>` : '',
+    html`<span class="text" title=${entry.key_id ?? nothing}>${entry.person ?? entry.key_name ?? t('audit_no_key')}</span>
+      ${entry.person ? html`<small>${entry.key_name} ${entry.run}</small>` : nothing}`,
+    html`${t(`via_${entry.client}`)}<small>${address}</small>`,
+    html`<span class=${entry.result}>${t(`audit_${entry.result}`)}</span><small>${entry.error}</small>
+      ${entry.count > 1 ? html`<small>${t('audit_times', { count: count(entry.count) })}</small>` : nothing}`,
+    html`<time datetime=${entry.at}>${moment(entry.at)}</time>`,
+  ];
+}
+
+/** @param {string} name of a field of the API */
+function readable(name) {
+  return name === 'commands' ? t('audit_commands') : name.replaceAll('_', ' ');
+}
+
+/** A changed setting is shown with its old and new value, and not again as a field. @param {Entry} entry */
+function details({ changes, fields }) {
+  return [
+    ...changes.map(({ setting, from, to }) => `${hasText(setting) ? t(setting) : readable(setting)}: ${from} → ${to}`),
+    ...fields
+      .filter(({ name }) => !INCIDENTAL.includes(name) && !CARRIERS.includes(name) && !changes.some(({ setting }) => setting === name))
+      .map(({ name, value }) => (value === null ? readable(name) : `${readable(name)}: ${value}`)),
+  ];
+}

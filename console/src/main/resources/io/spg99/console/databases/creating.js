@@ -1,0 +1,54 @@
+// The dialog that creates a database.
+
+import { html, nothing } from 'lit-html';
+import { addressOf, get, post, put } from '../api/api.js';
+import { NAME } from '../api/names.js';
+import { holder, may } from '../api/rights.js';
+import { PROFILES, profileText } from '../ui/profiles.js';
+import { ask, say } from '../ui/ui.js';
+import { offeredVersions, versionOf, versionView } from '../ui/versions.js';
+import { t } from '../ui/words.js';
+import '../access/words-access.js';
+
+/** Suggestions only. The server accepts any locale that ICU knows. */
+const LOCALES = ['C.UTF-8', 'und', 'en-US', 'de-DE', 'es-ES', 'fr-FR', 'ru-RU'];
+
+/** Asks for a new database of an existing or a new tenant, and opens its page. */
+export async function askToCreate() {
+  /** @type {{items: {name: string}[]}} */
+  const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
+  const { postgres_version: usual = 0, postgres_versions: versions = [] } = await offeredVersions();
+  const others = versions.filter((version) => version !== usual);
+  const one = tenants.items.length === 1 ? tenants.items[0].name : '';
+  ask({
+    title: t('create_database'),
+    action: t('create'),
+    view: () => html`<label
+        >${t('tenant')}<input name="tenant" list="tenants" value=${one} required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!one} />
+        <small>${may('can_create_tenant') ? t('new_tenant_hint') : nothing}</small></label
+      >
+      <datalist id="tenants">${tenants.items.map(({ name }) => html`<option value=${name}></option>`)}</datalist>
+      <label
+        >${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!!one} />
+        <small>${t('name_rule')}</small></label
+      >
+      <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option value=${profile}>${profileText(profile)}</option>`)}</select></label>
+      ${versionView(versions.includes(usual) ? String(usual) : '', others)}
+      <label
+        >${t('locale')}<input name="locale" list="locales"  autocomplete="off" spellcheck="false" />
+        <small>${t('new_locale_hint')}</small></label
+      >
+      <datalist id="locales">${LOCALES.map((locale) => html`<option value=${locale}></option>`)}</datalist>`,
+    work: async (form) => {
+      const tenant = String(form.get('tenant'));
+      const name = String(form.get('name'));
+      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant)) {
+        await put(`/v2/tenants/${encodeURIComponent(tenant)}`);
+      }
+      const locale = String(form.get('locale')).trim() || undefined;
+      await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size'), locale, postgres_version: versionOf(form) });
+      say(t('created_database', { name }));
+      location.hash = addressOf({ tenant, name });
+    },
+  });
+}

@@ -1,0 +1,144 @@
+// Lists the deleted databases whose data is kept, and undeletes or purges them.
+
+import { html, nothing } from 'lit-html';
+import { addressOf, get, pathOf, post, remove } from '../api/api.js';
+import * as live from '../api/live.js';
+import { NAME } from '../api/names.js';
+import { holder, may } from '../api/rights.js';
+import { askByName } from '../ui/confirming.js';
+import { ago, moment, size } from '../ui/format.js';
+import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from '../ui/ui.js';
+import { t } from '../ui/words.js';
+import './words-deleting.js';
+
+/** @typedef {import('../api/types.js').Database} Database */
+/** @typedef {{items: Database[], total: number}} Found */
+
+const SHOWN = 100;
+
+/** Several deleted databases can have one name, so requests name the ID. @param {Database} database */
+function pathById({ tenant, id }) {
+  return pathOf({ tenant, name: id });
+}
+
+/** @param {string} label @param {string} name @param {string} value */
+function nameField(label, name, value) {
+  return html`<label>${label}<input name=${name} value=${value} required pattern=${NAME} autocomplete="off" spellcheck="false" /></label>`;
+}
+
+/** @param {Database} database */
+async function askToUndelete(database) {
+  const tenant = await get(`/v2/tenants/${encodeURIComponent(database.tenant)}`).catch(() => undefined);
+  // A tenant that is younger than the database has only taken the name of the deleted one.
+  const hasTenant = tenant && Date.parse(tenant.created_at) <= Date.parse(database.created_at);
+  ask({
+    title: t('undelete_question', database),
+    action: t('undelete'),
+    view: () => html`<p>${t('undelete_hint')}</p>
+      ${nameField(t('name'), 'name', database.name)} ${hasTenant ? nothing : nameField(t('undelete_tenant'), 'tenant', database.tenant)}`,
+    work: async (form) => {
+      const back = await post(`${pathById(database)}/undelete`, Object.fromEntries(form));
+      say(t('undeleted', back));
+      location.hash = addressOf(back);
+    },
+  });
+}
+
+export class DeletedPage {
+  constructor() {
+    /** @type {Found | undefined} */
+    this.found = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.offset = 0;
+  }
+
+  open() {
+    this.load();
+    this.unfollow = live.follow((event) => {
+      if (event.kind === live.MISSED || event.to === 'deleted' || event.from === 'deleted') {
+        this.load();
+      }
+    });
+  }
+
+  close() {
+    this.unfollow?.();
+  }
+
+  async load() {
+    try {
+      this.found = await get(`/v2/dbs?deleted=true&limit=${SHOWN}&offset=${this.offset}`);
+      this.problem = undefined;
+    } catch (error) {
+      this.problem = error;
+    }
+    update();
+  }
+
+  view() {
+    const waiting = this.problem ? failedView(this.problem, () => this.load()) : loadingView();
+    return html`<header class="title"><h1>${t('recently_deleted')}</h1></header>
+      ${!this.found ? waiting : this.found.total === 0 ? emptyView(t('no_deleted'), t('no_deleted_hint')) : this.listView(this.found)}`;
+  }
+
+  /** @param {Found} found */
+  listView({ items, total }) {
+    /** @param {number} step */
+    const turn = (step) => () => {
+      this.offset += step;
+      this.load();
+    };
+    return html`<table class="list">
+        <thead>
+          <tr><th>${t('name')}</th><th>${t('deleted_at')}</th><th class="wide">${t('purge_at')}</th><th class="wide">${t('storage')}</th><th><span class="unseen">${t('actions')}</span></th></tr>
+        </thead>
+        <tbody>
+          ${byKey(
+            items,
+            ({ id }) => id,
+            (database) => this.rowView(database),
+          )}
+        </tbody>
+      </table>
+      ${
+        total > SHOWN || this.offset > 0
+          ? html`<footer class="pages">
+            <span>${t('range', { from: this.offset + 1, to: this.offset + items.length, total })}</span>
+            <button class="quiet small" aria-label=${t('previous')} ?disabled=${this.offset === 0} @click=${turn(-SHOWN)}>←</button>
+            <button class="quiet small" aria-label=${t('next')} ?disabled=${this.offset + items.length >= total} @click=${turn(SHOWN)}>→</button>
+          </footer>`
+          : nothing
+      }`;
+  }
+
+  /** @param {Database} database */
+  rowView(database) {
+    const mayPurge = may('can_delete') && holder().scope === 'global';
+    return html`<tr>
+      <td class="name">${database.tenant} / ${database.name}</td>
+      <td title=${moment(database.deleted_at)}>${ago(database.deleted_at)}</td>
+      <td class="wide">${moment(database.purge_at)}</td>
+      <td class="wide">${size(database.storage_bytes)}</td>
+      <td class="actions">
+        ${may('can_create_db') ? html`<button class="quiet small" @click=${() => attempt(() => askToUndelete(database))}>${t('undelete')}</button>` : nothing}
+        ${mayPurge ? html`<button class="quiet small bad" @click=${() => this.askToPurge(database)}>${t('purge')}</button>` : nothing}
+      </td>
+    </tr>`;
+  }
+
+  /** @param {Database} database */
+  askToPurge(database) {
+    askByName({
+      title: t('purge_question', database),
+      hint: t('purge_hint', database),
+      name: database.name,
+      action: t('purge'),
+      work: async () => {
+        await remove(`${pathById(database)}?purge=true`);
+        say(t('purging', database));
+        await this.load();
+      },
+    });
+  }
+}

@@ -1,0 +1,164 @@
+// Lists, creates, changes and deletes the restore points of a database.
+
+import { html, nothing } from 'lit-html';
+import { get, patch, pathOf, post, remove } from '../api/api.js';
+import { localText } from '../api/local-time.js';
+import { awaitEnd } from '../api/outcome.js';
+import { may } from '../api/rights.js';
+import { moment, size } from '../ui/format.js';
+import { ask, byKey, Refusal, update, why } from '../ui/ui.js';
+import { t } from '../ui/words.js';
+import { momentView } from './history-texts.js';
+import { expiryOf } from './retention.js';
+
+/** @typedef {import('./moments.js').Moment} Moment */
+/** @typedef {{period: string, first: string, last: string}} Periods */
+/**
+ * @typedef {object} Point
+ * @property {string} name
+ * @property {string} state
+ * @property {string | null} at
+ * @property {string | null} expires_at
+ * @property {number | null} stored_bytes
+ * @property {boolean} [scheduled]
+ * @property {Periods[]} [stands_for]
+ * @property {boolean} [late]
+ */
+
+export class RestorePoints {
+  /** @param {import('../api/types.js').Host} host */
+  constructor(host) {
+    this.path = `${pathOf(host)}/restore-points`;
+    /** @type {Point[] | undefined} */
+    this.points = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.requests = 0;
+  }
+
+  async load() {
+    const mine = ++this.requests;
+    const { items = this.points, problem } = await get(this.path).catch((error) => ({ problem: error }));
+    if (mine === this.requests) {
+      this.points = items;
+      this.problem = problem;
+      update();
+    }
+  }
+
+  /** Whether the list can change although the database does not. */
+  isUnsettled() {
+    return !!this.problem || !!this.points?.some(({ state }) => state !== 'ready');
+  }
+
+  /** @param {string} typed @returns {(Moment & {text: string, pointTime?: number}) | undefined} the moment of the point with this name */
+  named(typed) {
+    const point = this.points?.find(({ name, state }) => name === typed.trim() && state === 'ready');
+    const pointTime = point?.at ? Date.parse(point.at) : undefined;
+    return point && { at: point.name, pointTime, text: t('point_named', point) + (point.at ? `, ${localText(Date.parse(point.at))}` : '') };
+  }
+
+  /** @param {Moment} chosen @returns {string} a sentence that names the point nearest to its time, or nothing */
+  nearestText({ time = 0 }) {
+    const [nearest] = (this.points ?? [])
+      .flatMap(({ name, state, at }) => (state === 'ready' && at ? [{ name, time: Date.parse(at) }] : []))
+      .toSorted((one, other) => Math.abs(one.time - time) - Math.abs(other.time - time));
+    return nearest ? t('moment_nearest_point', { name: nearest.name, at: localText(nearest.time) }) : '';
+  }
+
+  /** @param {Moment} chosen */
+  askToCreate(chosen) {
+    ask({
+      title: t('point_title'),
+      action: t('create'),
+      view: () => html`<p>${momentView(chosen)}</p>
+        <label>${t('name')}<input name="name" required maxlength="63" autocomplete="off" spellcheck="false" autofocus /><small>${t('point_name_rule')}</small></label>
+        ${expiryView(null)}`,
+      work: async (form) => {
+        const point = await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryIn(form) });
+        this.load();
+        const record = point.state === 'ready' ? undefined : await awaitEnd(point);
+        await this.load();
+        if (record && record.state !== 'succeeded') {
+          throw new Refusal(t('point_failed', { why: record.error ?? '' }));
+        }
+      },
+    });
+  }
+
+  /** @param {Point} point */
+  askForExpiry(point) {
+    ask({
+      title: t('point_named', point),
+      action: t('save'),
+      view: () => html`${point.scheduled ? html`<p>${t('point_take_over')}</p>` : nothing} ${expiryView(point.expires_at)}`,
+      work: async (form) => {
+        await patch(`${this.path}/${encodeURIComponent(point.name)}`, { expires_at: expiryIn(form) }, '*');
+        await this.load();
+      },
+    });
+  }
+
+  /** @param {Point} point */
+  askToDelete(point) {
+    ask({
+      title: t('point_delete_title', point),
+      action: t('delete'),
+      dangerous: true,
+      view: () => html`<p>${t('point_delete_hint')}</p>`,
+      work: async () => {
+        await remove(`${this.path}/${encodeURIComponent(point.name)}`);
+        await this.load();
+      },
+    });
+  }
+
+  /** @param {string} typed the text of the chosen moment @param {(name: string) => void} choose */
+  view(typed, choose) {
+    /** @param {Point} point */
+    const rowView = (point) => html`<li aria-current=${point.name === typed.trim()}>
+      <div><p>${point.name}</p><small>${factsText(point)}</small></div>
+      <span class="chips">
+        <button class="quiet small" ?disabled=${point.state !== 'ready'} @click=${() => choose(point.name)}>${t('point_choose')}</button>
+        ${
+          may('can_delete')
+            ? html`<button class="quiet small" @click=${() => this.askForExpiry(point)}>${t('point_expiry')}</button>
+              <button class="quiet small bad" @click=${() => this.askToDelete(point)}>${t('delete')}</button>`
+            : nothing
+        }
+      </span>
+    </li>`;
+    return html`<section class="card points">
+      <h2>${t('points')}</h2>
+      <ol class="events">${byKey(this.points ?? [], ({ name }) => name, rowView)}</ol>
+      ${this.points?.length === 0 ? html`<p class="hint">${t('no_points')}</p>` : nothing}
+      ${this.problem ? html`<p class="problem">${why(this.problem)}</p>` : nothing}
+    </section>`;
+  }
+}
+
+/** @param {Point} point */
+function factsText({ state, at, expires_at, stored_bytes, scheduled, stands_for = [], late }) {
+  const periods = stands_for.map((range) => t(`point_${range.period}${range.first === range.last ? '' : 's'}`, range)).join(', ');
+  return [
+    state !== 'ready' && t('point_creating'),
+    at && moment(at),
+    periods && t(late ? 'point_stands_late' : 'point_stands_for', { periods }),
+    stored_bytes !== null && t('point_cost', { size: size(stored_bytes) }),
+    expires_at ? t('point_until', { time: moment(expires_at) }) : t(scheduled ? 'point_by_schedule' : 'point_for_ever'),
+  ]
+    .filter(Boolean)
+    .join(' · ');
+}
+
+/** @param {string | null} time */
+function expiryView(time) {
+  return html`<label
+    >${t('point_expiry')}<input name="expires_at" value=${time ? localText(Date.parse(time)) : ''} autocomplete="off" /><small>${t('point_expiry_hint')}</small></label
+  >`;
+}
+
+/** @param {FormData} form */
+function expiryIn(form) {
+  return expiryOf(String(form.get('expires_at')), 'point_expiry_hint');
+}

@@ -1,0 +1,212 @@
+// The tab Jobs: a database's scheduled jobs and their runs. Reading them wakes the database, so the tab never polls.
+
+import { html, nothing } from 'lit-html';
+import { get, patch, pathOf } from '../api/api.js';
+import { isOwner, may } from '../api/rights.js';
+import { ago, count, milliseconds, moment } from '../ui/format.js';
+import { ask, attempt, emptyView, failedView, listView, loadingView, say, update } from '../ui/ui.js';
+import { hasText, t } from '../ui/words.js';
+import { askToSchedule, askToUnschedule, setActive } from './job-changes.js';
+import './words-jobs.js';
+
+/** @typedef {{id: number, status: string | null, message: string | null, started_at: string | null, ended_at: string | null}} Run */
+
+/**
+ * @typedef {object} Job
+ * @property {number} id
+ * @property {string | null} name
+ * @property {string} schedule
+ * @property {string} command
+ * @property {string} role
+ * @property {boolean} active
+ * @property {string | null} next_at
+ * @property {Run | null} last_run
+ */
+
+const LIMIT = 100;
+
+const RUNS = 50;
+
+const HEADINGS = ['name', 'job_schedule', 'job_command', 'job_next', 'job_last', 'actions'];
+
+/** @param {string | null} time */
+function timeView(time) {
+  return time ? html`<time datetime=${time} title=${moment(time)}>${ago(time)}</time>` : nothing;
+}
+
+/** The status is text from a table that users can write. @param {Run} run */
+function statusView({ status }) {
+  const known = hasText(`run_${status}`);
+  return html`<span class="state ${known ? status : ''}"><i aria-hidden="true"></i>${known ? t(`run_${status}`) : status}</span>`;
+}
+
+/** @param {Run} run */
+function runRow(run) {
+  const { started_at: start, ended_at: end } = run;
+  return [
+    moment(start),
+    statusView(run),
+    start && end ? milliseconds(Date.parse(end) - Date.parse(start)) : '',
+    html`<code lang="en" tabindex="0">${run.message}</code>`,
+  ];
+}
+
+/** @param {Job} job */
+function nameOf({ id, name }) {
+  return name ?? t('job_unnamed', { id });
+}
+
+export class JobsPage {
+  /** @param {import('../api/types.js').Host} host */
+  constructor(host) {
+    this.host = host;
+    this.path = pathOf(host);
+    this.offset = 0;
+    /** @type {{installed: boolean, obstacle: {cause: string, message: string} | null, time_zone: string, items: Job[], total: number} | undefined} */
+    this.page = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.isLoading = true;
+  }
+
+  /** The page's own copy of the state can be old, so this asks for it again. */
+  open() {
+    return this.read(async () => (await get(this.path)).state === 'ready');
+  }
+
+  close() {}
+
+  /** @param {() => Promise<boolean>} isWanted */
+  async read(isWanted = async () => true) {
+    this.isLoading = true;
+    this.problem = undefined;
+    update();
+    try {
+      if (await isWanted()) {
+        this.page = await get(`${this.path}/jobs?limit=${LIMIT}&offset=${this.offset}`);
+      }
+    } catch (error) {
+      this.problem = error;
+    }
+    this.isLoading = false;
+    update();
+  }
+
+  /** @param {number} offset */
+  turnTo(offset) {
+    this.offset = offset;
+    this.read();
+  }
+
+  async turnOn() {
+    await patch(this.path, { jobs: true }, '*');
+    say(t('jobs_turned_on'));
+    this.host.load();
+    await this.open();
+  }
+
+  /** @param {Job} job */
+  async showRuns(job) {
+    /** @type {{items: Run[]}} */
+    const { items } = await get(`${this.path}/jobs/${job.id}/runs?limit=${RUNS}`);
+    ask({
+      title: t('job_runs_of', { name: nameOf(job) }),
+      wide: true,
+      view: () => html`<div class="jobs">${listView(['job_started', 'job_result', 'job_duration', 'job_message'], items.map(runRow))}</div>
+        ${items.length === RUNS ? html`<p class="hint">${t('job_runs_newest', { count: RUNS })}</p>` : nothing}`,
+    });
+  }
+
+  /** @param {Job} job */
+  row(job) {
+    const run = job.last_run;
+    return [
+      html`${nameOf(job)}<small>${job.role}</small>`,
+      html`<code class="schedule">${job.schedule}</code>`,
+      html`<code tabindex="0">${job.command}</code>`,
+      job.active ? timeView(job.next_at) : html`<span class="tag">${t('job_inactive')}</span>`,
+      run
+        ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en" tabindex="0">${run.message}</code>` : nothing}`
+        : t('not_yet'),
+      this.actionsView(job),
+    ];
+  }
+
+  /** @param {Job} job */
+  actionsView(job) {
+    const name = nameOf(job);
+    /** @param {string} word @param {() => Promise<void>} action @param {string} [style] */
+    const button = (word, action, style = '') =>
+      html`<button class="quiet small ${style}" aria-label="${t(word)}: ${name}" @click=${() => attempt(action)}>${t(word)}</button>`;
+    const switchOver = async () => {
+      await setActive(this.path, job.id, !job.active);
+      say(t(job.active ? 'job_paused' : 'job_resumed', { name }));
+      await this.read();
+    };
+    const changes = html`${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
+      ${button('delete', async () => askToUnschedule(this.path, { id: job.id, name }, () => this.read()), 'bad')}`;
+    return html`${job.last_run ? button('job_runs', () => this.showRuns(job)) : nothing} ${isOwner() ? changes : nothing}`;
+  }
+
+  view() {
+    return html`${this.host.database?.jobs === false ? this.offView() : this.obstacleView()} ${this.jobsView()}`;
+  }
+
+  obstacleView() {
+    const obstacle = this.page?.obstacle;
+    if (!obstacle) {
+      return nothing;
+    }
+    const cause = hasText(`jobs_cause_${obstacle.cause}`) ? t(`jobs_cause_${obstacle.cause}`) : obstacle.message;
+    return html`<section class="card jobs-off" role="status"><p class="problem">${t('jobs_blocked', { cause })}</p></section>`;
+  }
+
+  offView() {
+    return html`<section class="card jobs-off">
+      <p>${t('jobs_off')}</p>
+      ${may('can_scale') ? html`<button class="primary" @click=${() => attempt(() => this.turnOn())}>${t('jobs_turn_on')}</button>` : nothing}
+    </section>`;
+  }
+
+  jobsView() {
+    if (this.problem) {
+      return failedView(this.problem, () => this.open());
+    }
+    if (!this.page) {
+      return this.isLoading ? loadingView() : this.asleepView();
+    }
+    const { page } = this;
+    const { time_zone: zone, items, total } = page;
+    const schedule = () => askToSchedule(this.path, page, () => this.read());
+    const create = isOwner() ? html`<button class="primary" @click=${schedule}>${t('job_create')}</button>` : nothing;
+    if (total === 0) {
+      return emptyView(t('jobs_none'), t('jobs_none_hint'), create);
+    }
+    const rows = items.map((job) => this.row(job));
+    const ids = items.map(({ id }) => id);
+    return html`<div class="row">
+        <span class="hint">${t('jobs_zone', { zone })}</span>
+        <span><button class="quiet" @click=${() => this.read()}>${t('jobs_reload')}</button> ${create}</span>
+      </div>
+      <div class="jobs">${listView(HEADINGS, rows, ids)}</div>
+      ${total > LIMIT || this.offset > 0 ? this.pagesView(items.length, total) : nothing}`;
+  }
+
+  asleepView() {
+    const next = this.host.database?.next_job_at;
+    return emptyView(
+      next ? t('jobs_next', { moment: moment(next) }) : t('jobs_no_next'),
+      t('jobs_asleep'),
+      html`<button class="primary" @click=${() => this.read()}>${t('jobs_wake')}</button>`,
+    );
+  }
+
+  /** @param {number} shown @param {number} total */
+  pagesView(shown, total) {
+    return html`<p class="hint">
+      ${t('jobs_shown', { shown: count(shown), total: count(total) })}
+      <button class="quiet small" ?disabled=${this.offset === 0} @click=${() => this.turnTo(this.offset - LIMIT)}>${t('jobs_previous_page')}</button>
+      <button class="quiet small" ?disabled=${this.offset + LIMIT >= total} @click=${() => this.turnTo(this.offset + LIMIT)}>${t('jobs_next_page')}</button>
+    </p>`;
+  }
+}

@@ -1,0 +1,158 @@
+// What a database's servers have logged for its tenant, newest first; it grows by itself.
+
+import { html, nothing } from 'lit-html';
+import { get, pathOf } from '../api/api.js';
+import { moment } from '../ui/format.js';
+import * as live from '../api/live.js';
+import { emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { t } from '../ui/words.js';
+import './words-monitoring.js';
+
+/** @typedef {import('../api/types.js').LogLine} LogLine */
+
+const AT_ONCE = 200;
+
+/** More is a matter for the file. */
+const SHOWN = 2000;
+
+/** After the last letter typed. */
+const SEARCH_MS = 250;
+
+export class LogsPage {
+  /**
+   * @param {string} tenant
+   * @param {string} name
+   */
+  constructor(tenant, name) {
+    this.path = `${pathOf({ tenant, name })}/logs`;
+    this.name = name;
+    this.text = '';
+    /** Newest first. @type {LogLine[] | undefined} */
+    this.lines = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.more = false;
+    /** @type {EventSource | undefined} */
+    this.source = undefined;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    this.soon = undefined;
+  }
+
+  open() {
+    this.listen();
+    // The browser gives up a stream after an error status, and does not notice one that died silently.
+    this.unfollow = live.follow(({ kind }) => kind === live.MISSED && this.listen());
+  }
+
+  listen() {
+    this.source?.close();
+    this.source = new EventSource(`${this.path}?${this.query({ follow: 'true' })}`);
+    // Told each time that it is connected: what came meanwhile is asked for.
+    this.source.onopen = () => this.load();
+    this.source.onmessage = (message) => {
+      this.add([JSON.parse(message.data)]);
+      update();
+    };
+    this.source.onerror = () => {
+      if (!this.lines) {
+        this.load(); // it tells what is wrong
+      }
+    };
+  }
+
+  close() {
+    clearTimeout(this.soon);
+    this.unfollow?.();
+    this.source?.close();
+    this.source = undefined;
+  }
+
+  search() {
+    /** @type {HTMLElement | null} */ (document.querySelector('.logs input[type=search]'))?.focus();
+  }
+
+  /** @param {Record<string, string>} parameters */
+  query(parameters) {
+    return new URLSearchParams(this.text ? { ...parameters, search: this.text } : parameters);
+  }
+
+  /** @param {LogLine[]} found */
+  add(found) {
+    const known = new Map((this.lines ?? []).map((line) => [line.id, line]));
+    found.forEach((line) => known.set(line.id, line));
+    this.lines = [...known.values()].sort((one, other) => other.id - one.id).slice(0, SHOWN);
+  }
+
+  /** @param {number} [before] id of the oldest line that is shown */
+  async load(before) {
+    const text = this.text;
+    try {
+      const query = this.query({ limit: String(AT_ONCE), ...(before ? { before: String(before) } : {}) });
+      const { items } = await get(`${this.path}?${query}`);
+      if (text !== this.text || !this.source) {
+        return; // somebody looks for something else by now
+      }
+      this.add(items);
+      if (before || !this.more) {
+        this.more = items.length === AT_ONCE && (this.lines?.length ?? 0) < SHOWN;
+      }
+      this.problem = undefined;
+    } catch (error) {
+      this.problem = error;
+    }
+    update();
+  }
+
+  /** @param {string} text */
+  find(text) {
+    clearTimeout(this.soon);
+    this.soon = setTimeout(() => {
+      this.close();
+      this.text = text.trim();
+      this.lines = undefined;
+      this.more = false;
+      this.open();
+      update();
+    }, SEARCH_MS);
+  }
+
+  view() {
+    return html`<section class="logs">
+      <div class="filters">
+        <label class="search"
+          ><input
+            type="search"
+            placeholder=${t('search_logs')}
+            aria-label=${t('search_logs')}
+            @input=${(/** @type {InputEvent} */ event) => this.find(/** @type {HTMLInputElement} */ (event.target).value)} /><kbd>/</kbd></label
+        >
+        <a href="${this.path}?${this.query({ format: 'text' })}" download>${t('download')}</a>
+      </div>
+      ${this.linesView()}
+    </section>`;
+  }
+
+  linesView() {
+    if (!this.lines) {
+      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
+    }
+    if (this.lines.length === 0) {
+      return this.text
+        ? emptyView(t('no_match'), '')
+        : emptyView(t('no_logs'), html`${t('no_logs_hint')}<br /><code>ALTER DATABASE "${this.name}" SET log_min_duration_statement = '200ms'</code>`);
+    }
+    return html`<section class="card">
+      <ol class="lines" aria-label=${t('logs')}>${this.lines.map(lineView)}</ol>
+      ${this.more ? html`<button class="quiet" @click=${() => this.load(this.lines?.at(-1)?.id)}>${t('older')}</button>` : nothing}
+    </section>`;
+  }
+}
+
+/** @param {LogLine} line */
+function lineView(line) {
+  return html`<li class=${line.severity.toLowerCase()}>
+    <time datetime=${line.at}>${moment(line.at)}</time>
+    <b>${line.severity}</b>
+    <span>${line.message} ${line.code ? html`<small class="tag">${line.code}</small>` : nothing}</span>
+  </li>`;
+}

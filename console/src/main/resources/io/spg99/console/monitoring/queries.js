@@ -1,0 +1,218 @@
+// What runs in a database now, and what its statements took, also before it last slept.
+
+import { html, nothing } from 'lit-html';
+import { get, pathOf, post } from '../api/api.js';
+import { isLost } from '../api/contact.js';
+import { ago, count, milliseconds, moment } from '../ui/format.js';
+import { withStyle } from '../ui/later.js';
+import { may, mayRunSql } from '../api/rights.js';
+import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from '../ui/ui.js';
+import { t } from '../ui/words.js';
+import './words-monitoring.js';
+
+/** @typedef {import('../api/types.js').Queries} Queries */
+/** @typedef {import('../api/types.js').RunningQuery} RunningQuery */
+
+const REFRESH_MS = 5000;
+
+const LIMIT = 200;
+
+/** The empty one is all time. */
+const PERIODS = ['15m', '1h', '24h', '7d', '30d', ''];
+
+/** The statements that have a plan, after any comments. */
+const HAS_PLAN = /^(?:[\s(]|--.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(select|insert|update|delete|merge|with|values|table)\b/i;
+
+/** Columns of the statistics, all of them numbers. @type {('total_ms' | 'mean_ms' | 'max_ms' | 'calls' | 'rows' | 'blocks_read')[]} */
+const COLUMNS = ['total_ms', 'mean_ms', 'max_ms', 'calls', 'rows', 'blocks_read'];
+
+/** Says which sessions this one waits for, and which wait for it. @param {RunningQuery} query @param {RunningQuery[]} running */
+function blockingView({ process, blocked_by: blockers = [] }, running) {
+  const blocked = running.filter((other) => other.blocked_by?.includes(process)).map((other) => other.process);
+  /** @param {string} word @param {number[]} processes */
+  const sentence = (word, processes) =>
+    processes.length > 0 ? t(word, { names: processes.map((one) => (one ? t('process', { process: one }) : t('prepared_transaction'))).join(', ') }) : '';
+  return blockers.length + blocked.length > 0 ? html`<p class="problem">${sentence('blocked_by', blockers)} ${sentence('blocks', blocked)}</p>` : nothing;
+}
+
+export class QueriesPage {
+  /**
+   * @param {string} tenant
+   * @param {string} name
+   */
+  constructor(tenant, name) {
+    this.database = pathOf({ tenant, name });
+    this.path = `${this.database}/queries`;
+    /** @type {Queries | undefined} */
+    this.queries = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.sorted = COLUMNS[0];
+    this.period = '';
+    this.ofPlatform = false;
+    this.asked = 0;
+    this.isOpen = false;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    this.soon = undefined;
+  }
+
+  open() {
+    this.isOpen = true;
+    this.load();
+  }
+
+  close() {
+    this.isOpen = false;
+    clearTimeout(this.soon);
+  }
+
+  async load() {
+    clearTimeout(this.soon);
+    const mine = ++this.asked;
+    const query = `limit=${LIMIT}${this.period && `&since=${this.period}`}${this.ofPlatform ? '&platform=true' : ''}`;
+    try {
+      const queries = await get(`${this.path}?${query}`);
+      if (mine === this.asked) {
+        this.queries = queries;
+        this.problem = undefined;
+      }
+    } catch (error) {
+      this.problem = error;
+    }
+    if (this.isOpen) {
+      clearTimeout(this.soon);
+      this.soon = setTimeout(() => this.load(), document.hidden ? REFRESH_MS * 12 : REFRESH_MS);
+      update();
+    }
+  }
+
+  /** @param {{period?: string, ofPlatform?: boolean}} wanted */
+  choose(wanted) {
+    Object.assign(this, wanted);
+    update();
+    this.load();
+  }
+
+  /** @param {RunningQuery} query */
+  async cancel(query) {
+    await post(`${this.path}/${encodeURIComponent(query.id)}/cancel`);
+    say(t(query.state === 'active' ? 'query_cancelled' : 'session_ending'));
+    await this.load();
+  }
+
+  /** A session without a running statement can only be ended. @param {RunningQuery} query */
+  cancelButton(query) {
+    if (query.state === 'active') {
+      return html`<button class="quiet small bad" @click=${() => attempt(() => this.cancel(query))}>${t('cancel_query')}</button>`;
+    }
+    const askToEnd = () =>
+      ask({
+        title: t('end_session_title', query),
+        action: t('end_session'),
+        dangerous: true,
+        view: () => html`<p><b>${query.application}</b> <code>${query.user}</code></p><p>${t('end_session_hint')}</p>`,
+        work: () => this.cancel(query),
+      });
+    return html`<button class="quiet small bad" @click=${askToEnd}>${t('end_session')}</button>`;
+  }
+
+  /** @param {string} text of a statement */
+  planButton(text) {
+    const show = () => attempt(async () => (await withStyle('data/data.css', import('../sql/explain.js'))).showPlan(this.database, text));
+    return mayRunSql() && HAS_PLAN.test(text)
+      ? html`<button class="quiet small" title=${t('plan_hint')} @click=${show}>${t('plan')}</button>`
+      : nothing;
+  }
+
+  view() {
+    if (!this.queries) {
+      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
+    }
+    return html`${this.runningView(this.queries)} ${this.filtersView(this.queries)} ${this.statisticsView(this.queries)}`;
+  }
+
+  /** The hint describes the figures that are shown, which lag behind a choice. @param {Queries} queries */
+  filtersView({ since }) {
+    /** @param {string} period */
+    const chip = (period) =>
+      html`<button class="chip" aria-pressed=${period === this.period} @click=${() => this.choose({ period })}>${t(period ? `r_${period}` : 'all_time')}</button>`;
+    return html`<div class="filters">
+      <div class="chips" role="group" aria-label=${t('period')}>${PERIODS.map(chip)}</div>
+      <label class="check"><input type="checkbox" .checked=${this.ofPlatform} @change=${() => this.choose({ ofPlatform: !this.ofPlatform })} />${t('with_platform')}</label>
+      <small class="period">${since ? t('figures_since', { moment: moment(since) }) : t('figures_all')}</small>
+    </div>`;
+  }
+
+  /** @param {Queries} queries */
+  runningView({ awake, running }) {
+    if (isLost()) {
+      return html`<section class="card running"><h2>${t('running_now')}</h2><p class="hint">${t('s_unknown')}</p></section>`;
+    }
+    return html`<section class="card running">
+      <h2>${t('running_now')}</h2>
+      ${running.length === 0 ? html`<p class="hint">${t(awake ? 'nothing_runs' : 'nothing_runs_asleep')}</p>` : nothing}
+      <ol class="statements">
+        ${byKey(
+          running,
+          ({ id }) => id,
+          (query) => html`<li>
+            <code tabindex="0">${query.query}</code>
+            <small>
+              <time datetime=${query.started_at} title=${moment(query.started_at)}>${ago(query.started_at)}</time>
+              <span>${t('process', query)}</span> <span>${query.user}</span> <span class=${query.platform ? 'tag' : ''}>${query.application}</span> <span class="tag">${query.state}</span>
+              ${query.waits_for ? html`<span class="tag">${query.waits_for}</span>` : nothing}
+            </small>
+            ${blockingView(query, running)}
+            ${may('can_scale') ? this.cancelButton(query) : nothing}
+          </li>`,
+        )}
+      </ol>
+    </section>`;
+  }
+
+  /** @param {Queries} queries */
+  statisticsView({ items, since }) {
+    if (items.length === 0) {
+      return emptyView(t(since ? 'none_in_period' : 'no_statistics'), t('no_statistics_hint'));
+    }
+    const columns = COLUMNS.filter((column) => column in items[0]);
+    const sorted = columns.includes(this.sorted) ? this.sorted : columns[0];
+    const rows = items.toSorted((one, other) => (other[sorted] ?? 0) - (one[sorted] ?? 0));
+    const sortBy = (/** @type {typeof COLUMNS[number]} */ column) => () => {
+      this.sorted = column;
+      update();
+    };
+    return html`<table class="list statistics">
+      <thead>
+        <tr>
+          <th scope="col">${t('statement')}</th>
+          ${byKey(
+            columns,
+            (column) => column,
+            (column) =>
+              html`<th scope="col" aria-sort=${column === sorted ? 'descending' : nothing}>
+                <button @click=${sortBy(column)}>${t(`q_${column}`)}</button>
+              </th>`,
+          )}
+          <th scope="col"><span class="unseen">${t('actions')}</span></th>
+        </tr>
+      </thead>
+      <tbody>
+        ${byKey(
+          rows,
+          ({ id }) => id,
+          (item) =>
+            html`<tr>
+              <td><code title=${item.query}>${item.query}</code></td>
+              ${columns.map(
+                (column) => html`<td data-name=${t(`q_${column}`)}>${(column.endsWith('_ms') ? milliseconds : count)(item[column] ?? 0)}</td>`,
+              )}
+              <td class="actions">${this.planButton(item.query)}</td>
+            </tr>`,
+        )}
+      </tbody>
+    </table>
+    <p class="hint">${t('percentiles')}</p>`;
+  }
+}
+

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isPreview, nested, previewName } from './api/lineage.js';
+import { isPreview, nested } from './api/lineage.js';
 import { DAY, HOUR, localText } from './api/local-time.js';
+import { previewName } from './api/names.js';
 import { familyOf, shortened } from './history/family.js';
 import { lsnDistance } from './history/lsn.js';
 import { clusters, commitsAfter, rangeAround, ticks, withOlderCommits } from './history/marks.js';

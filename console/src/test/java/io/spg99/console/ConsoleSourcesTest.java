@@ -11,9 +11,10 @@ import java.io.InputStream;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -40,6 +41,16 @@ class ConsoleSourcesTest {
 
     private static final String LIBRARIES = "META-INF/resources/webjars/";
 
+    /** Returns the files in all folders whose names match the glob. */
+    static List<Path> sources(String glob) throws IOException {
+        PathMatcher matcher = SOURCES.getFileSystem().getPathMatcher("glob:" + glob);
+        try (Stream<Path> files = Files.walk(SOURCES)) {
+            return files.filter(file -> Files.isRegularFile(file) && matcher.matches(file.getFileName()))
+                    .sorted()
+                    .toList();
+        }
+    }
+
     private static Set<String> names(Pattern pattern, String text) {
         Set<String> names = new TreeSet<>();
         Matcher matcher = pattern.matcher(text);
@@ -56,20 +67,15 @@ class ConsoleSourcesTest {
         assertEquals(english, names(firstPageKey, Files.readString(SOURCES.resolve("ui/words-ru.js"))));
         // The formatter moves a long text to the line after its name.
         Pattern key = Pattern.compile("(?m)^    (\\w+):\\s");
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(SOURCES, "words-???*.js")) {
-            for (Path file : files) {
-                String[] languages = Files.readString(file).split("\n  ru: \\{", -1);
-                assertEquals(names(key, languages[0]), names(key, languages[1]), file::toString);
-                names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));
-            }
+        for (Path file : sources("words-???*.js")) {
+            String[] languages = Files.readString(file).split("\n  ru: \\{", -1);
+            assertEquals(names(key, languages[0]), names(key, languages[1]), file::toString);
+            names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));
         }
         assertTrue(english.size() > 100, english::toString);
-        try (Stream<Path> files = Files.list(SOURCES)) {
-            for (Path file :
-                    files.filter(path -> path.toString().endsWith(".js")).toList()) {
-                for (String used : names(Pattern.compile("\\b(?:t|FileProblem)\\('(\\w+)'"), Files.readString(file))) {
-                    assertTrue(english.contains(used), () -> file.getFileName() + " uses " + used);
-                }
+        for (Path file : sources("*.js")) {
+            for (String used : names(Pattern.compile("\\b(?:t|FileProblem)\\('(\\w+)'"), Files.readString(file))) {
+                assertTrue(english.contains(used), () -> file.getFileName() + " uses " + used);
             }
         }
     }
@@ -85,7 +91,7 @@ class ConsoleSourcesTest {
                   "module": "esnext", "moduleResolution": "bundler",
                   "paths": {"lit-html": ["%1$s/lit-html.d.ts"], "lit-html/*": ["%1$s/*"],
                     "uplot": ["%2$s/dist/uPlot.d.ts"]}},
-                 "include": ["%3$s/*.js"]}
+                 "include": ["%3$s/**/*.js"]}
                 """.formatted(lit, uplot, SOURCES));
         Process check = new ProcessBuilder("npx", "--yes", "-p", TYPESCRIPT, "tsc", "-p", directory.toString())
                 .redirectErrorStream(true)

@@ -65,12 +65,8 @@ class KeyedListsTest {
     @Test
     void everyListWithAControlIsDrawnByKey() throws IOException {
         List<String> found = new ArrayList<>();
-        try (Stream<Path> files = Files.list(ConsoleSourcesTest.SOURCES)) {
-            for (Path file : files.filter(path -> path.toString().endsWith(".js"))
-                    .sorted()
-                    .toList()) {
-                unkeyed(Files.readString(file)).forEach(list -> found.add(file.getFileName() + ": " + list));
-            }
+        for (Path file : ConsoleSourcesTest.sources("*.js")) {
+            unkeyed(Files.readString(file)).forEach(list -> found.add(file.getFileName() + ": " + list));
         }
         assertEquals("", String.join("\n", found), "Draw these with byKey, or give listView their keys.");
     }

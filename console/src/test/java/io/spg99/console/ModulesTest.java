@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,12 +34,12 @@ class ModulesTest {
             })
     void passesInNode(String test, @TempDir Path directory) throws Exception {
         assumeTrue(ConsoleSourcesTest.isInstalled("node"), "needs Node to run the Console's JavaScript");
-        try (Stream<Path> sources = Files.list(ConsoleSourcesTest.SOURCES)) {
-            for (Path file : Stream.concat(sources, Stream.of(Path.of("src/test/js", test)))
-                    .toList()) {
-                Files.copy(file, directory.resolve(file.getFileName()));
-            }
+        for (Path file : ConsoleSourcesTest.sources("*.js")) {
+            Path copy = directory.resolve(ConsoleSourcesTest.SOURCES.relativize(file));
+            Files.createDirectories(copy.resolveSibling("."));
+            Files.copy(file, copy);
         }
+        Files.copy(Path.of("src/test/js", test), directory.resolve(test));
         Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
         ProcessBuilder node = new ProcessBuilder(List.of("node", test))
                 .directory(directory.toFile())

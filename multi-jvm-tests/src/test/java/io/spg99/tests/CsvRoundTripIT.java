@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -20,7 +21,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,11 +39,7 @@ class CsvRoundTripIT {
     void givenGeneratedTables_whenExportedAndImported_thenTheyAreEqual(DevProcess dev, @TempDir Path directory)
             throws Exception {
         assumeTrue(Program.find("node").isPresent(), "needs Node to run the Console's JavaScript");
-        try (Stream<Path> sources = Files.list(SOURCES)) {
-            for (Path file : sources.toList()) {
-                Files.copy(file, directory.resolve(file.getFileName()));
-            }
-        }
+        FileTree.link(SOURCES, directory);
         try (InputStream script = resource("/console/" + SCRIPT).openStream()) {
             Files.copy(script, directory.resolve(SCRIPT));
         }

@@ -14,12 +14,6 @@ import { HOUR } from './local-time.js';
 
 export const PREVIEW_LIFE_MS = HOUR;
 
-/** @param {string} parent @returns {string} a name of at most 63 characters */
-export function previewName(parent) {
-  const [random] = crypto.getRandomValues(new Uint16Array(1));
-  return `${parent.slice(0, 50)}_preview_${random.toString(16).padStart(4, '0')}`;
-}
-
 /**
  * The API knows only branches. A preview is recognized by its name and its short life, so every browser marks it.
  *

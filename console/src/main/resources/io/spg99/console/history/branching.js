@@ -3,8 +3,8 @@
 import { html, nothing } from 'lit-html';
 import { access, certificateNote, plainUrl } from '../access/connect.js';
 import { addressOf, get, patch, pathOf, post, remove } from '../api/api.js';
-import { isPreview, PREVIEW_LIFE_MS, previewName } from '../api/lineage.js';
-import { NAME } from '../api/names.js';
+import { isPreview, PREVIEW_LIFE_MS } from '../api/lineage.js';
+import { NAME, previewName } from '../api/names.js';
 import { awaitEnd, cancel, settled } from '../api/outcome.js';
 import { ask, copyButton, Refusal, say } from '../ui/ui.js';
 import { offeredVersions, versionOf, versionView } from '../ui/versions.js';

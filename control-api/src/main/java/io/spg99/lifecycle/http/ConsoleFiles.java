@@ -19,14 +19,14 @@ import java.util.zip.GZIPOutputStream;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The Console's files, as they are in its module, and those of its libraries, as they are in their WebJars. With the system property
- * {@code spg99.console} its own are read from that directory at each request: edit, reload.
+ * Reads the Console's files from its module, and those of its libraries from their WebJars. If the system property
+ * {@code spg99.console} names a directory, the Console's own files are read from there at each request.
  */
 final class ConsoleFiles {
 
     private static final String OWN = "/io/spg99/console/";
 
-    /** By the name in the path. */
+    /** The keys are the names in the path. */
     private static final Map<String, String> LIBRARIES =
             Map.of("lit-html", "lit-html", "uplot", "uplot", "codemirror", "codemirror");
 
@@ -36,7 +36,9 @@ final class ConsoleFiles {
             "css", "text/css; charset=UTF-8",
             "svg", "image/svg+xml");
 
-    private static final Pattern PLAIN = Pattern.compile("[a-z0-9][A-Za-z0-9_.-]*");
+    /** No part begins with a dot, so a path cannot lead out. A file has an ending, so a path cannot name a folder. */
+    private static final Pattern FILE = Pattern.compile("(?:[a-z0-9][a-z0-9-]*/){0,2}[a-z0-9][A-Za-z0-9_.-]*\\.[a-z]+");
+
     private static final Pattern IMPORT_MAP =
             Pattern.compile("<script type=\"importmap\">(.*?)</script>", Pattern.DOTALL);
 
@@ -46,14 +48,23 @@ final class ConsoleFiles {
      */
     record Content(String type, ByteString bytes, ByteString gzipped, String tag, Optional<String> policy) {}
 
-    private final Optional<Path> directory =
-            Optional.ofNullable(System.getProperty("spg99.console")).map(Path::of);
+    private final Optional<Path> directory;
 
-    /** Only what exists comes in: as many as there are files. */
+    /** Only files that exist are added, so the map is bounded. */
     private final Map<String, Content> known = new ConcurrentHashMap<>();
 
+    ConsoleFiles() {
+        this(Optional.ofNullable(System.getProperty("spg99.console")).map(Path::of));
+    }
+
+    /** @param directory has the Console's own files in place of its module */
+    ConsoleFiles(Optional<Path> directory) {
+        this.directory = directory;
+    }
+
+    /** @param file a path within the Console, such as {@code ui/style.css} */
     Optional<Content> own(String file) {
-        if (!PLAIN.matcher(file).matches()) {
+        if (!FILE.matcher(file).matches()) {
             return Optional.empty();
         }
         return directory.isPresent()
@@ -72,12 +83,10 @@ final class ConsoleFiles {
     /** @param file path within the library */
     Optional<Content> library(String library, String file) {
         String name = LIBRARIES.get(library);
-        for (String part : file.split("/", -1)) {
-            if (name == null || !PLAIN.matcher(part).matches()) {
-                return Optional.empty();
-            }
+        if (name == null || !FILE.matcher(file).matches()) {
+            return Optional.empty();
         }
-        return resource("/META-INF/resources/webjars/" + name + "/" + version(String.valueOf(name)) + "/" + file);
+        return resource("/META-INF/resources/webjars/" + name + "/" + version(name) + "/" + file);
     }
 
     private static String version(String library) {
@@ -122,7 +131,7 @@ final class ConsoleFiles {
                         : Optional.empty());
     }
 
-    /** Nothing from anywhere but here, and no script in the page but its import map. */
+    /** The policy allows no other origin, and no inline script except the import map. */
     private static String policy(String page) {
         Matcher map = IMPORT_MAP.matcher(page);
         String hash = map.find() ? " 'sha256-" + hash(map.group(1).getBytes(StandardCharsets.UTF_8)) + "'" : "";

@@ -50,11 +50,16 @@ final class ConsoleRoutes {
                         .forBranchKeys()
                         .body(List.of("challenge")),
                 Route.delete(ApiPaths.CONSOLE_SESSION, this::logout).open(),
-                Route.get("/console/{file}", request -> file(request, files.own(request.path("file"))))
-                        .open(),
+                own("{file}"),
+                own("{directory}/{file}"),
                 library("{file}"),
                 library("{directory}/{file}"),
                 library("{directory}/{part}/{file}"));
+    }
+
+    private Route own(String pattern) {
+        return Route.get("/console/" + pattern, request -> file(request, files.own(fileName(request))))
+                .open();
     }
 
     private Route library(String pattern) {
@@ -62,11 +67,14 @@ final class ConsoleRoutes {
     }
 
     private CompletionStage<HttpResponse> libraryFile(ApiRequest request) {
-        String name = Stream.of("directory", "part", "file")
+        return file(request, files.library(request.path("library"), fileName(request)));
+    }
+
+    private static String fileName(ApiRequest request) {
+        return Stream.of("directory", "part", "file")
                 .filter(request.path()::containsKey)
                 .map(request::path)
                 .collect(Collectors.joining("/"));
-        return file(request, files.library(request.path("library"), name));
     }
 
     private static CompletionStage<HttpResponse> file(ApiRequest request, Optional<ConsoleFiles.Content> found) {

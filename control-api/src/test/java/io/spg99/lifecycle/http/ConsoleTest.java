@@ -78,6 +78,24 @@ class ConsoleTest {
     }
 
     @Test
+    void givenAPathThatNamesNoFileOfTheConsole_whenItIsAskedFor_thenItIsNotFound() {
+        assertEquals(200, browser("GET", "/console/ui/style.css", "").status());
+        for (String bad : List.of(
+                "ui",
+                "ui/",
+                "ui/none.js",
+                "ui//style.css",
+                "ui%2fstyle.css",
+                "ui%5cstyle.css",
+                "ui/%2e%2e%2findex.html",
+                "%2e%2e/lifecycle%2fhttp%2fopenapi.json",
+                "../lifecycle/http/openapi.json",
+                "lib/lit-html/directives")) {
+            assertEquals(404, browser("GET", "/console/" + bad, "").status(), bad);
+        }
+    }
+
+    @Test
     void givenAKey_whenABrowserLogsIn_thenItsCookieStandsForTheKeyUntilThatIsRevoked() {
         TestApi.Answer made = API.post(
                 "/v2/keys", "{\"name\":\"browser\",\"permissions\":[\"can_create_tenant\",\"can_create_db\"]}");

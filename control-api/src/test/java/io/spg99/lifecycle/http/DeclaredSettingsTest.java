@@ -54,7 +54,8 @@ class DeclaredSettingsTest {
     @ParameterizedTest
     @EnumSource
     void aDeclarationHasAGroupWithAHeadingAndAHint(DatabaseSetting setting) {
-        assertHasText("settings/words-settings.js", "settings_" + setting.group().word());
+        assertHasText(
+                "settings/words-settings.js", "settings_" + setting.group().word());
         assertHasText("settings/words-settings.js", setting.field() + "_hint");
     }
 

@@ -10,6 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ActorSystem;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -280,6 +287,42 @@ class ArchitectureTest {
                 "ComputeGeneration")) {
             assertTrue(names.contains(part), part);
         }
+    }
+
+    @ArchTest
+    static final ArchRule only_the_supervisor_starts_node_wide_actors = noClasses()
+            .that()
+            .doNotBelongToAnyOf(Supervisor.class)
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "an actor is started at the top, or in the classic way",
+                    access -> access.getName().matches("systemActorOf|actorOf")
+                            || (access.getTargetOwner().isEquivalentTo(Adapter.class)
+                                    && access.getName().startsWith("spawn"))))
+            .because("without a policy, an actor stops at its first exception while its node runs on");
+
+    @ArchTest
+    static final ArchRule singletons_have_a_policy = classes()
+            .that(calling("SingletonActor.of"))
+            .should()
+            .callMethod(Supervisor.class, "supervise", Behavior.class, String.class, OnFailure.class);
+
+    /** A guardian's children would be node-wide actors without a policy. A classic ActorSystem has no such guardian. */
+    @ArchTest
+    static final ArchRule guardians_are_empty = classes()
+            .that(calling("ActorSystem.create").or(calling("Membership.begin")))
+            .and()
+            .doNotHaveSimpleName("Membership")
+            .and()
+            .doNotHaveSimpleName("CatalogReader")
+            .should()
+            .callMethod(Behaviors.class, "empty");
+
+    private static DescribedPredicate<JavaClass> calling(String method) {
+        return DescribedPredicate.describe(
+                "call " + method,
+                type -> type.getMethodCallsFromSelf().stream()
+                        .anyMatch(call -> method.equals(call.getTargetOwner().getSimpleName() + "." + call.getName())));
     }
 
     @ArchTest

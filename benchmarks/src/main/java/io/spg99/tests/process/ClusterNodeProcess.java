@@ -106,6 +106,12 @@ public final class ClusterNodeProcess implements AutoCloseable {
         ChildProcess.stop(process, "the node");
     }
 
+    /** Waits until the node ends by itself, and returns its exit code. */
+    public int awaitExit() {
+        ChildProcess.awaitEnd(process, "the node");
+        return process.exitValue();
+    }
+
     /** After it has ended. */
     public void startAgain() {
         try {

@@ -75,7 +75,7 @@ public final class LoopbackCluster implements AutoCloseable {
             for (int node = 1; node <= count; node++) {
                 cluster.add(node, settings.apply(node), otherBuild);
             }
-            await("the nodes", () -> cluster.nodes.stream().allMatch(ClusterNodeProcess::isReady));
+            cluster.awaitReady();
             return cluster;
         } catch (IOException | RuntimeException e) {
             cluster.close();
@@ -83,7 +83,17 @@ public final class LoopbackCluster implements AutoCloseable {
         }
     }
 
-    private void add(int node, String settings, Optional<String> otherBuild) throws IOException {
+    /** The caller adds the nodes, whose object storage is the directory {@code objects} of the first one. */
+    public static LoopbackCluster withoutNodes(Path root) {
+        return new LoopbackCluster(root, true);
+    }
+
+    public void awaitReady() {
+        await("the nodes", () -> nodes.stream().allMatch(ClusterNodeProcess::isReady));
+    }
+
+    /** Starts the next node, and does not wait until it is ready. */
+    public void add(int node, String settings, Optional<String> otherBuild) throws IOException {
         // PostgreSQL's user passes through.
         for (Path directory : List.of(root, data(node))) {
             Files.setPosixFilePermissions(
@@ -139,6 +149,10 @@ public final class LoopbackCluster implements AutoCloseable {
     /** @param node from 1 on */
     public String address(int node) {
         return subnet + node;
+    }
+
+    public ClusterNodeProcess node(int node) {
+        return nodes.get(node - 1);
     }
 
     /** Stops a node in order. */

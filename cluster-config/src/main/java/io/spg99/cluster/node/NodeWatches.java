@@ -76,7 +76,7 @@ final class NodeWatches {
     void watchControlNodes(Supplier<Set<String>> removed) throws IOException {
         Executor blocking = context.resources().blocking();
         if (settings.isGuest()) {
-            context.spawn(LostDev.watch(), "lost-dev", OnFailure.RESTART);
+            context.spawn(LostDev.watch(), "lost-dev", OnFailure.END_NODE);
         } else if (!settings.has(Role.CONTROL)) {
             LostControl.follow(system, settings.member().seeds(), blocking);
         } else if (!settings.member().seeds().isEmpty()) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.concurrent.CountDownLatch;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,6 +130,23 @@ class TicklessSchedulerTest {
             once(SOON.multipliedBy(5), "nothing between");
             expect("nothing between");
         }
+    }
+
+    @Test
+    void aPeriodicTaskThatThrowsRunsAgain() throws InterruptedException {
+        CountDownLatch withDelay = new CountDownLatch(2);
+        CountDownLatch atRate = new CountDownLatch(2);
+
+        scheduler.scheduleWithFixedDelay(SOON, SOON, () -> countAndThrow(withDelay), DIRECTLY);
+        scheduler.scheduleAtFixedRate(SOON, SOON, () -> countAndThrow(atRate), DIRECTLY);
+
+        assertTrue(withDelay.await(HANG_SECONDS, TimeUnit.SECONDS));
+        assertTrue(atRate.await(HANG_SECONDS, TimeUnit.SECONDS));
+    }
+
+    private static void countAndThrow(CountDownLatch runs) {
+        runs.countDown();
+        throw new IllegalStateException("as planned");
     }
 
     @Test

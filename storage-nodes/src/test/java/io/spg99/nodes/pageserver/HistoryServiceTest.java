@@ -2,6 +2,10 @@ package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.apache.pekko.actor.typed.internal.AdaptMessage;
+import java.util.concurrent.atomic.AtomicInteger;
+import io.spg99.base.actor.OnFailure;
+import io.spg99.base.actor.Supervisor;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.HistoryCommand;
@@ -40,10 +44,11 @@ class HistoryServiceTest {
     private static final HistoryAnswer REACHED = new HistoryAnswer.SealRefused("it has got a thread");
 
     /** Only one seal ever ends. */
-    private record Work(SealRequest ending) implements HistoryWork {
+    private record Work(SealRequest ending, AtomicInteger begun) implements HistoryWork {
 
         @Override
         public Sealed seal(SealRequest request) throws IOException {
+            begun.incrementAndGet();
             if (request.timeline().equals(ending.timeline())) {
                 throw new SealRefusedException("it has got a thread");
             }
@@ -92,7 +97,7 @@ class HistoryServiceTest {
     @Test
     void aBranchDoesNotWaitForScheduledRestorePoints() {
         SealRequest branch = request(Contents.BRANCH, Optional.empty());
-        ActorRef<HistoryCommand> service = KIT.spawn(HistoryService.create(new Work(branch)));
+        ActorRef<HistoryCommand> service = KIT.spawn(HistoryService.create(new Work(branch, new AtomicInteger())));
 
         for (int database = 0; database < 50; database++) {
             SealRequest point = request(Contents.UNCHANGED, Optional.empty()).asScheduled();
@@ -105,7 +110,7 @@ class HistoryServiceTest {
     @Test
     void aClosedDatabaseDoesNotWaitForTheTrialsAndRehearsalsOfOthers() {
         SealRequest upgrade = to18(Contents.UNCHANGED);
-        ActorRef<HistoryCommand> service = KIT.spawn(HistoryService.create(new Work(upgrade)));
+        ActorRef<HistoryCommand> service = KIT.spawn(HistoryService.create(new Work(upgrade, new AtomicInteger())));
         ActorRef<HistoryAnswer> nobody = KIT.system().ignoreRef();
 
         for (int database = 0; database < 50; database++) {
@@ -115,6 +120,22 @@ class HistoryServiceTest {
 
         Awaitility.await("the seal of the closed database")
                 .untilAsserted(() -> assertEquals(REACHED, ask(service, upgrade)));
+    }
+
+    @Test
+    void aSealThatIsRequestedAgainAfterARestartDoesNotRunTwice() {
+        SealRequest endless = request(Contents.BRANCH, Optional.empty());
+        Work work = new Work(request(Contents.BRANCH, Optional.empty()), new AtomicInteger());
+        ActorRef<HistoryCommand> service =
+                Supervisor.of(KIT.system()).spawn(HistoryService.create(work), "history", OnFailure.RESTART);
+        service.tell(new HistoryCommand.Seal(endless, KIT.system().ignoreRef()));
+
+        service.unsafeUpcast().tell(new AdaptMessage<String, Object>("as planned", why -> {
+            throw new IllegalStateException(why);
+        }));
+
+        assertEquals(new HistoryAnswer.Working(), ask(service, endless));
+        Awaitility.await().untilAsserted(() -> assertEquals(1, work.begun().get()));
     }
 
     private static HistoryAnswer ask(ActorRef<HistoryCommand> service, SealRequest request) {

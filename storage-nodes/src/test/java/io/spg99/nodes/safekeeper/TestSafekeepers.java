@@ -2,6 +2,8 @@ package io.spg99.nodes.safekeeper;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.Optional;
+import org.apache.pekko.actor.Kill;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.file.FileTree;
@@ -211,11 +213,26 @@ public final class TestSafekeepers implements AutoCloseable {
     }
 
     boolean hasActor(SafekeeperId id, TimelineId timeline) {
+        return actorOf(id, timeline).isPresent();
+    }
+
+    private Optional<org.apache.pekko.actor.ActorRef> actorOf(SafekeeperId id, TimelineId timeline) {
         TestProbe<Object> identities = kit.createTestProbe();
         Adapter.toClassic(kit.system())
                 .actorSelection(ref(id).path().child("timeline-" + timeline + "*"))
                 .tell(new Identify(1), Adapter.toClassic(identities.getRef()));
-        return identities.expectMessageClass(ActorIdentity.class).getActorRef().isPresent();
+        return identities.expectMessageClass(ActorIdentity.class).getActorRef();
+    }
+
+    /** Opens the timeline, and ends its actor as an exception does. Returns false if it was closed before that. */
+    boolean failActor(SafekeeperId id, TimelineId timeline) {
+        position(id, timeline);
+        Optional<org.apache.pekko.actor.ActorRef> found = actorOf(id, timeline);
+        found.map(Adapter::toTyped).ifPresent(actor -> {
+            actor.tell(Kill.getInstance());
+            kit.createTestProbe().expectTerminated(actor);
+        });
+        return found.isPresent();
     }
 
     public WalSource source(SafekeeperId id) {

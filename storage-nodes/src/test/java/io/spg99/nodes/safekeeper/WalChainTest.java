@@ -407,6 +407,18 @@ class WalChainTest {
     }
 
     @Test
+    void whenTheActorOfATimelineFails_thenItsSafekeeperStillHasTheTimeline() {
+        // Without the other two, nobody can copy the timeline to it again.
+        Awaitility.await().until(() -> safekeepers.votes(SK1, base.timeline()));
+        safekeepers.stop(SK2);
+        safekeepers.stop(SK3);
+
+        Awaitility.await().until(() -> safekeepers.failActor(SK1, base.timeline()));
+
+        Awaitility.await().until(() -> safekeepers.votes(SK1, base.timeline()));
+    }
+
+    @Test
     void givenATimelineThatWasClosed_whenItIsUsed_thenItServesItsWalAndTakesTheNextWriter() throws Exception {
         TestPostgres.Generation writer = run(quorum, 2);
         execute(writer, "CREATE TABLE kept AS SELECT 1 AS n");

@@ -4,12 +4,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.BehaviorInterceptor;
+import org.apache.pekko.actor.typed.MessageAdaptionFailure;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Signal;
 import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Reports the exceptions and the end of a behavior, and changes nothing about them. */
+/** Reports the exceptions and the end of a behavior, and lets them take their course. */
 final class FailureInterceptor<T> extends BehaviorInterceptor<T, T> {
 
     private final Consumer<Throwable> threw;
@@ -46,7 +47,15 @@ final class FailureInterceptor<T> extends BehaviorInterceptor<T, T> {
         if (signal instanceof PostStop) {
             stopped.run();
         }
-        return reporting(() -> target.apply(context, signal));
+        return reporting(() -> throwIfLost(signal, target.apply(context, signal)));
+    }
+
+    /** A behavior from Pekko's builder ignores an exception in {@code pipeToSelf}, and would wait for that result forever. */
+    private Behavior<T> throwIfLost(Signal signal, Behavior<T> next) {
+        if (signal instanceof MessageAdaptionFailure failed && Behavior.isUnhandled(next)) {
+            throw new IllegalStateException("cannot adapt a message", failed.exception());
+        }
+        return next;
     }
 
     private Behavior<T> reporting(Supplier<Behavior<T>> step) {

@@ -7,6 +7,7 @@ import io.spg99.testing.rules.Waits;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Kill;
@@ -94,6 +95,20 @@ class SupervisorTest {
         supervisor.spawn(worker(), "worker", policy).tell("stop");
 
         assertNodeEnds("the actor 'worker' stopped unexpectedly");
+    }
+
+    @Test
+    void anExceptionInAnAdapterCountsToo() {
+        Behavior<String> piping = Behaviors.setup(context -> {
+            context.pipeToSelf(CompletableFuture.completedStage("result"), (result, _) -> {
+                throw new IllegalStateException(result);
+            });
+            return worker();
+        });
+
+        supervisor.spawn(piping, "worker", OnFailure.END_NODE);
+
+        assertNodeEnds("the actor 'worker' failed");
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.spg99.tests.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.spg99.testing.rules.Waits;
+import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -12,9 +12,12 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.AbstractExtensionId;
@@ -23,7 +26,9 @@ import org.apache.pekko.actor.ActorRefWithCell;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
+import org.apache.pekko.actor.Kill;
 import org.apache.pekko.actor.typed.internal.AdaptMessage;
+import org.awaitility.Awaitility;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -39,6 +44,7 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
             """.formatted(ActorThrower.class.getName());
 
     private static final String SOCKET = "actors.sock";
+    private static final String KILL = "kill ";
 
     /** Returns the paths of all actors without {@code /system/}, with each child before its parent. */
     static List<String> list(Path data) throws IOException {
@@ -48,6 +54,11 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
     /** Makes these actors throw one after the other, unless they have stopped. */
     static void throwIn(Path data, List<String> actors) throws IOException {
         request(data, actors);
+    }
+
+    /** Ends these actors with Pekko's own exception, which no behavior can ignore, and waits until they have stopped. */
+    static void kill(Path data, List<String> actors) throws IOException {
+        request(data, actors.stream().map(KILL::concat).toList());
     }
 
     private static List<String> request(Path data, List<String> actors) throws IOException {
@@ -107,7 +118,10 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
             Map<String, ActorRef> actors = new LinkedHashMap<>();
             addChildren(system.guardian(), actors);
             addChildren(system.systemGuardian(), actors);
-            read(test).stream().filter(actors::containsKey).map(actors::get).forEach(Server::makeThrow);
+            for (String order : read(test)) {
+                Optional.ofNullable(actors.get(order.replace(KILL, "")))
+                        .ifPresent(order.startsWith(KILL) ? Server::kill : Server::makeThrow);
+            }
             write(test, List.copyOf(actors.keySet()));
             answered.complete(Done.getInstance());
         }
@@ -119,6 +133,18 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
             }
         }
 
+        private static void kill(ActorRef actor) {
+            actor.tell(Kill.getInstance(), ActorRef.noSender());
+            await(actor, ((ActorRefWithCell) actor)::isTerminated);
+        }
+
+        private static void await(ActorRef actor, Callable<Boolean> condition) {
+            Awaitility.await(actor.toString())
+                    .atMost(Limits.HANG)
+                    .pollInterval(Duration.ofMillis(5))
+                    .until(condition);
+        }
+
         /** The actor runs the function in this message as it runs that of its own {@code pipeToSelf}. */
         private static void makeThrow(ActorRef actor) {
             CompletableFuture<Done> thrown = new CompletableFuture<>();
@@ -128,7 +154,7 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
                         throw new IllegalStateException("a test made this actor throw");
                     }),
                     ActorRef.noSender());
-            Waits.await(actor.toString(), () -> thrown.isDone() || ((ActorRefWithCell) actor).isTerminated());
+            await(actor, () -> thrown.isDone() || ((ActorRefWithCell) actor).isTerminated());
         }
     }
 }

@@ -131,7 +131,8 @@ class SupervisionIT {
     void whenEachRestartingActorThrows_thenTheClusterWorksAndTakesANewNode() throws Exception {
         for (int node : List.of(ALL_ROLES, SAFEKEEPER)) {
             List<String> restarting = actors(node, SupervisionIT::restarts);
-            assertTrue(restarting.contains(node == ALL_ROLES ? "history" : "certificate-renewal"), restarting::toString);
+            assertTrue(
+                    restarting.contains(node == ALL_ROLES ? "history" : "certificate-renewal"), restarting::toString);
 
             ActorThrower.throwIn(cluster.data(node), restarting);
 
@@ -153,7 +154,7 @@ class SupervisionIT {
             List<String> replaced = actors(ALL_ROLES, REPLACED);
             assertTrue(replaced.stream().anyMatch(matching("sharding/.*/generation-.*")), replaced::toString);
 
-            ActorThrower.throwIn(cluster.data(ALL_ROLES), replaced);
+            ActorThrower.kill(cluster.data(ALL_ROLES), replaced);
         }
 
         assertWorks("second");
@@ -219,7 +220,8 @@ class SupervisionIT {
         execute(name, "CREATE TABLE t AS SELECT 'new' AS word");
         execute(name, "CREATE ROLE %s LOGIN PASSWORD 'a long password'".formatted(name));
         try (Connection _ = connect(name)) {
-            assertTrue(ok(api.get(DATABASES + "/" + name + "/clients")).toString().contains("PostgreSQL JDBC Driver"));
+            assertTrue(
+                    ok(api.get(DATABASES + "/" + name + "/clients")).toString().contains("PostgreSQL JDBC Driver"));
         }
 
         api.stop("shop", name);
@@ -238,7 +240,8 @@ class SupervisionIT {
         boolean ends = ENDING.stream().anyMatch(actor::matches);
         // This mark has no code that could throw.
         boolean isMark = actor.equals("started");
-        return isSingleton || (!ends && !isMark && !OF_PEKKO.or(REPLACED).or(OF_START).test(actor));
+        return isSingleton
+                || (!ends && !isMark && !OF_PEKKO.or(REPLACED).or(OF_START).test(actor));
     }
 
     private List<String> actors(int node, Predicate<String> which) throws IOException {

@@ -2,8 +2,6 @@ package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.apache.pekko.actor.typed.internal.AdaptMessage;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
 import io.spg99.storage.history.Commits;
@@ -28,8 +26,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.internal.AdaptMessage;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;

@@ -2,8 +2,6 @@ package io.spg99.nodes.safekeeper;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.Optional;
-import org.apache.pekko.actor.Kill;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.file.FileTree;
@@ -34,10 +32,12 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.Identify;
+import org.apache.pekko.actor.Kill;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;

@@ -83,9 +83,9 @@ public final class LoopbackCluster implements AutoCloseable {
         }
     }
 
-    /** The caller adds the nodes, whose object storage is the directory {@code objects} of the first one. */
+    /** The caller adds the nodes, with settings that name their bucket. */
     public static LoopbackCluster withoutNodes(Path root) {
-        return new LoopbackCluster(root, true);
+        return new LoopbackCluster(root, false);
     }
 
     public void awaitReady() {

@@ -1,6 +1,7 @@
 package io.spg99.tests.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.spg99.tests.Limits;
 import java.io.IOException;
@@ -64,7 +65,9 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
     private static List<String> request(Path data, List<String> actors) throws IOException {
         try (SocketChannel node = SocketChannel.open(UnixDomainSocketAddress.of(data.resolve(SOCKET)))) {
             write(node, actors);
-            return read(node);
+            List<String> listed = read(node);
+            assertFalse(listed.isEmpty(), "the node has not finished the request");
+            return listed;
         }
     }
 
@@ -106,6 +109,8 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
                 while (true) {
                     try (SocketChannel test = listener.accept()) {
                         answer(test);
+                    } finally {
+                        answered.complete(Done.getInstance());
                     }
                 }
             } catch (IOException e) {
@@ -123,7 +128,6 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
                         .ifPresent(order.startsWith(KILL) ? Server::kill : Server::makeThrow);
             }
             write(test, List.copyOf(actors.keySet()));
-            answered.complete(Done.getInstance());
         }
 
         private static void addChildren(ActorRef parent, Map<String, ActorRef> actors) {
@@ -140,6 +144,7 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
 
         private static void await(ActorRef actor, Callable<Boolean> condition) {
             Awaitility.await(actor.toString())
+                    .dontCatchUncaughtExceptions()
                     .atMost(Limits.HANG)
                     .pollInterval(Duration.ofMillis(5))
                     .until(condition);

@@ -3,15 +3,18 @@ package io.spg99.tests.cluster;
 import static java.util.function.Predicate.not;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Jdbc;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.FarBucket;
 import io.spg99.tests.process.LoopbackCluster;
 import io.spg99.tests.process.NodeLogs;
 import java.io.IOException;
@@ -90,13 +93,17 @@ class SupervisionIT {
     private static final String DATABASES = "/v2/tenants/shop/dbs";
 
     private Path directory;
+    private FarBucket bucket;
     private LoopbackCluster cluster;
     private ApiClient api;
     private JsonNode tenant;
 
     @BeforeAll
     void start() throws Exception {
+        // A node without a bucket lacks the actors of the page service.
+        assumeTrue(FarBucket.isInstalled(), "minio is not installed");
         directory = DevProcess.temporaryDirectory();
+        bucket = FarBucket.start(directory.resolve("s3"));
         cluster = LoopbackCluster.withoutNodes(directory);
         addNode(ALL_ROLES, "control, compute, gateway, safekeeper, pageserver");
         addNode(SAFEKEEPER, "safekeeper");
@@ -110,7 +117,7 @@ class SupervisionIT {
     private void addNode(int node, String roles) throws IOException {
         cluster.add(
                 node,
-                "spg99.node.roles = [%s]\n".formatted(roles) + ActorThrower.SETTINGS,
+                "spg99.node.roles = [%s]\n".formatted(roles) + bucket.settings("supervision") + ActorThrower.SETTINGS,
                 Optional.of(System.getProperty("java.class.path")));
     }
 
@@ -122,7 +129,10 @@ class SupervisionIT {
                 NodeLogs.keep(directory, "db" + node, cluster.data(node));
             }
         }
-        FileTree.delete(directory);
+        if (bucket != null) {
+            bucket.close();
+            FileTree.delete(directory);
+        }
     }
 
     @Ci
@@ -132,7 +142,8 @@ class SupervisionIT {
         for (int node : List.of(ALL_ROLES, SAFEKEEPER)) {
             List<String> restarting = actors(node, SupervisionIT::restarts);
             assertTrue(
-                    restarting.contains(node == ALL_ROLES ? "history" : "certificate-renewal"), restarting::toString);
+                    restarting.contains(node == ALL_ROLES ? "page-service" : "certificate-renewal"),
+                    restarting::toString);
 
             ActorThrower.throwIn(cluster.data(node), restarting);
 
@@ -175,6 +186,7 @@ class SupervisionIT {
         });
     }
 
+    @LongRunning
     @ParameterizedTest
     @FieldSource("ENDING")
     @Order(4)

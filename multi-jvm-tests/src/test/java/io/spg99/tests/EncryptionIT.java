@@ -37,7 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The commands of docs/operations/encryption.md and encrypt-a-platform.md, on {@code dev}. */
+/** The commands of docs/operations/encryption.md, on {@code dev}. */
 @Slow.Storage
 class EncryptionIT {
 

@@ -182,7 +182,7 @@ final class KeyMarkers {
             throw refuse(new BucketKeyException(
                     "the store has objects that are not encrypted with the keys of " + source.name(),
                     "a plain store stays plain, so remove the setting key-file, or name an empty bucket or prefix."
-                            + " docs/operations/encrypt-a-platform.md converts a platform"));
+                            + " docs/operations/encryption.md converts a platform"));
         }
         return List.of();
     }

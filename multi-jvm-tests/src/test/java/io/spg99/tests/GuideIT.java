@@ -108,7 +108,7 @@ class GuideIT {
             case "read-replicas.md" -> Map.of("'0/1A2B3C8'", ":'lsn'");
             case "restore-a-table.md" -> Map.of("'10 minutes ago'", "$EARLIER");
             case "roles-and-extensions.md" -> Map.of("tnt_u8jwqbaz8e", "$OWNER", ":6432/", ":" + port + "/");
-            case "subscriptions.md" ->
+            case "change-streams.md" ->
                 Map.of(
                         "host=10.0.3.7 dbname=shop user=replicator password=secret sslmode=require",
                         stock.dsn("postgres"));

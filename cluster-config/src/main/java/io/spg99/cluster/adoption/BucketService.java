@@ -1,5 +1,6 @@
 package io.spg99.cluster.adoption;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.message.MessageBounds;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BucketService {
 
-    static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "spg99-bucket-timelines");
+    static final ServiceKey<Command> KEY = WireNames.serviceKey(Command.class, "spg99-bucket-timelines");
 
     private static final Logger LOG = LoggerFactory.getLogger(BucketService.class);
 

@@ -2,6 +2,7 @@ package io.spg99.cluster.downing;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
+import io.spg99.base.actor.WireNames;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -34,7 +35,7 @@ public final class MemberStandings {
     /** A member's removals are forgotten this long after the last one. */
     private static final Duration REMOVALS_COUNT = Duration.ofMinutes(10);
 
-    private static final ServiceKey<Object> STARTED = ServiceKey.create(Object.class, "spg99-started");
+    private static final ServiceKey<Object> STARTED = WireNames.serviceKey(Object.class, "spg99-started");
 
     /** Pekko gives a failure detector nothing of its ActorSystem but the event stream. */
     private static final Map<EventStream, MemberStandings> ALL = Collections.synchronizedMap(new WeakHashMap<>());

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.health.HealthReporter;
 import io.spg99.compute.job.CronExtension;
 import io.spg99.lifecycle.operation.NodeBuilds;
@@ -38,7 +39,7 @@ final class BuildReporter {
     /** This is enough for the names of about 800 extensions. One message carries those of all builds. */
     private static final int EXTENSION_BYTES = 10_000;
 
-    static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-build-reporter");
+    static final ServiceKey<Request> KEY = WireNames.serviceKey(Request.class, "spg99-build-reporter");
 
     /** A node first copies a build that was just added. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);

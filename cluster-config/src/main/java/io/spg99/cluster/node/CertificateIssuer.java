@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.storage.message.MessageBounds;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /** Runs on each control node, and issues the certificates that the roles of a node without the CA's key need. */
 final class CertificateIssuer {
 
-    static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-certificates");
+    static final ServiceKey<Request> KEY = WireNames.serviceKey(Request.class, "spg99-certificates");
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateIssuer.class);
 

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.pki.CertificateRecords;
 import io.spg99.storage.message.MessagePart;
 import io.spg99.storage.thread.Repetition;
@@ -37,7 +38,7 @@ final class CertificateRegistry implements ReplicatedRegistry.Subject<Certificat
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRegistry.class);
 
-    private static final ServiceKey<Message> KEY = ServiceKey.create(Message.class, "spg99-certificate-registry");
+    private static final ServiceKey<Message> KEY = WireNames.serviceKey(Message.class, "spg99-certificate-registry");
 
     /** One message carries at most this many certificates and removals. */
     private static final int MOST_ENTRIES = 250;

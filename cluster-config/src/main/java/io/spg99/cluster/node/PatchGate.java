@@ -1,11 +1,11 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.WireNames;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
  * Says yes to a storage node of release 0.6.0, which asks a control node before it stores patches or cuts lineages. That
@@ -26,7 +26,7 @@ final class PatchGate {
             for (String key : KEYS) {
                 context.getSystem()
                         .receptionist()
-                        .tell(Receptionist.register(ServiceKey.create(Request.class, key), context.getSelf()));
+                        .tell(Receptionist.register(WireNames.serviceKey(Request.class, key), context.getSelf()));
             }
             return Behaviors.receiveMessage(request -> {
                 request.replyTo().tell(new Answer(true));

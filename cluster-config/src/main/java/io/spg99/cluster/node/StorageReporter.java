@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Statistic;
 import io.micrometer.core.instrument.Timer;
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.health.HealthReporter;
 import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
 import io.spg99.lifecycle.http.ComputeDisk;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StorageReporter {
 
-    static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-storage-reporter");
+    static final ServiceKey<Request> KEY = WireNames.serviceKey(Request.class, "spg99-storage-reporter");
 
     /** A person waits for the answer, so a node that is slower is left out. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);

@@ -1,5 +1,6 @@
 package io.spg99.cluster.system;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.thread.Blocking;
@@ -33,7 +34,7 @@ public final class RecoveryWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryWatch.class);
 
-    private static final ServiceKey<Message> KEY = ServiceKey.create(Message.class, "spg99-superseded");
+    private static final ServiceKey<Message> KEY = WireNames.serviceKey(Message.class, "spg99-superseded");
 
     /** These messages never leave the node. */
     public sealed interface Message {}

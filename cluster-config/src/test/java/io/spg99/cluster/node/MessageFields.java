@@ -1,5 +1,8 @@
 package io.spg99.cluster.node;
 
+import com.typesafe.config.Config;
+import io.spg99.cluster.node.StatedBounds.Bound;
+import io.spg99.cluster.node.StatedBounds.Kind;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -71,6 +74,28 @@ final class MessageFields {
                 }
             }
         }
+    }
+
+    /** Returns the classes that nodes send. It removes the rules about local classes from {@code bounds}. */
+    static List<Class<?>> sent(List<Class<?>> classes, Map<String, Bound> bounds, Config config) {
+        Set<String> bindings =
+                config.getObject("pekko.actor.serialization-bindings").keySet();
+        List<Class<?>> markers = classes.stream()
+                .filter(type -> bindings.contains(type.getName()))
+                .toList();
+        List<Class<?>> local = new ArrayList<>();
+        for (Class<?> type : classes) {
+            if (bounds.remove(name(type), new Bound(Kind.LOCAL, 0, Integer.MAX_VALUE))) {
+                local.add(type);
+            }
+        }
+        return classes.stream()
+                .filter(type -> !type.isInterface() && extendsAny(type, markers) && !extendsAny(type, local))
+                .toList();
+    }
+
+    private static boolean extendsAny(Class<?> type, List<Class<?>> parents) {
+        return parents.stream().anyMatch(parent -> parent.isAssignableFrom(type));
     }
 
     static String name(Class<?> type) {

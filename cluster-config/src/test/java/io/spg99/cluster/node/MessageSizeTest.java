@@ -5,19 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.node.StatedBounds.Bound;
-import io.spg99.cluster.node.StatedBounds.Kind;
 import io.spg99.testing.rules.Ci;
 import io.spg99.testing.rules.Slow;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.serialization.Serializers;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +30,9 @@ class MessageSizeTest {
     /** For Pekko's header, the envelope of sharding, and the hosts in the paths of actors. */
     private static final int HEADER_BYTES = 4096;
 
+    /** Other nodes and the journal know the serializer by this number. */
+    private static final int SERIALIZER_ID = 33;
+
     private static final Config CONFIG = ConfigFactory.parseString("pekko.actor.provider = local")
             .withFallback(SettingsFile.withDefaults(ConfigFactory.empty()))
             .resolve();
@@ -42,24 +44,7 @@ class MessageSizeTest {
     static void findMessages() throws Exception {
         List<Class<?>> classes = MessageFields.productClasses();
         bounds = StatedBounds.read(classes);
-        Set<String> bindings =
-                CONFIG.getObject("pekko.actor.serialization-bindings").keySet();
-        List<Class<?>> markers = classes.stream()
-                .filter(type -> bindings.contains(type.getName()))
-                .toList();
-        List<Class<?>> local = new ArrayList<>();
-        for (Class<?> type : classes) {
-            if (bounds.remove(MessageFields.name(type), new Bound(Kind.LOCAL, 0, Integer.MAX_VALUE))) {
-                local.add(type);
-            }
-        }
-        messages = classes.stream()
-                .filter(type -> !type.isInterface() && extendsAny(type, markers) && !extendsAny(type, local))
-                .toList();
-    }
-
-    private static boolean extendsAny(Class<?> type, List<Class<?>> parents) {
-        return parents.stream().anyMatch(parent -> parent.isAssignableFrom(type));
+        messages = MessageFields.sent(classes, bounds, CONFIG);
     }
 
     @Test
@@ -92,7 +77,13 @@ class MessageSizeTest {
             for (Class<?> type : messages) {
                 for (Object message : largest.of(type)) {
                     byte[] sent = serialization.serialize(message).get();
-                    assertInstanceOf(type, serialization.deserialize(sent, type).get());
+                    String manifest = Serializers.manifestFor(serialization.findSerializerFor(message), message);
+                    assertEquals(WireNames.wireName(type.getName()), manifest);
+                    assertInstanceOf(
+                            type,
+                            serialization
+                                    .deserialize(sent, SERIALIZER_ID, manifest)
+                                    .get());
                     if (sent.length > FRAME_BYTES - HEADER_BYTES) {
                         tooLarge.merge(MessageFields.name(type), sent.length, Math::max);
                     }

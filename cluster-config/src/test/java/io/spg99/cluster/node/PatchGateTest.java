@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.base.actor.WireNames;
 import java.util.List;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -23,7 +24,7 @@ class PatchGateTest {
         TestProbe<PatchGate.Answer> answers = kit.createTestProbe();
 
         for (String name : List.of("spg99-patch-gate", "spg99-cut-gate", "spg99-urgent-cut-gate")) {
-            ServiceKey<PatchGate.Request> key = ServiceKey.create(PatchGate.Request.class, name);
+            ServiceKey<PatchGate.Request> key = WireNames.serviceKey(PatchGate.Request.class, name);
             Set<ActorRef<PatchGate.Request>> gates = Awaitility.await(name)
                     .until(
                             () -> {

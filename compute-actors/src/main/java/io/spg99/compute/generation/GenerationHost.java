@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.compute.ComputeMessage;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,7 +20,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class GenerationHost {
 
-    public static final ServiceKey<Begin> KEY = ServiceKey.create(Begin.class, "spg99-generation-host");
+    public static final ServiceKey<Begin> KEY = WireNames.serviceKey(Begin.class, "spg99-generation-host");
 
     public sealed interface Request {}
 

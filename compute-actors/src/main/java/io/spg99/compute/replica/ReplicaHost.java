@@ -1,5 +1,6 @@
 package io.spg99.compute.replica;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationSpec;
@@ -14,7 +15,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 /** Starts the replicas of one node, for Database actors on any node. It registers with the receptionist. */
 public final class ReplicaHost {
 
-    static final ServiceKey<Begin> KEY = ServiceKey.create(Begin.class, "spg99-replica-host");
+    static final ServiceKey<Begin> KEY = WireNames.serviceKey(Begin.class, "spg99-replica-host");
 
     /**
      * Starts a replica. Answer: {@link ReplicaEvent.Begun}.

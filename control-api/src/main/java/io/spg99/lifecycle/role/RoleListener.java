@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.role;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.compute.role.SharedRoles;
 import io.spg99.lifecycle.LifecycleMessage;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class RoleListener {
 
-    private static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "spg99-roles");
+    private static final ServiceKey<Command> KEY = WireNames.serviceKey(Command.class, "spg99-roles");
 
     /** The session that has changed a role waits for ten seconds in all. */
     private static final Duration REPLY_LIMIT = Duration.ofSeconds(6);

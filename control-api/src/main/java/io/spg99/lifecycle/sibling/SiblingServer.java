@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sibling;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.lifecycle.LifecycleMessage;
@@ -25,7 +26,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class SiblingServer {
 
-    static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "spg99-siblings");
+    static final ServiceKey<Command> KEY = WireNames.serviceKey(Command.class, "spg99-siblings");
 
     static final Duration REPLY_WITHIN = Duration.ofSeconds(2);
 

@@ -1,5 +1,6 @@
 package io.spg99.gateway.cancel;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.gateway.GatewayMessage;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +57,7 @@ public final class CancelRelay {
     private CancelRelay() {}
 
     private static ServiceKey<Command> key(int tag) {
-        return ServiceKey.create(Command.class, "gateway-cancel-" + tag);
+        return WireNames.serviceKey(Command.class, "gateway-cancel-" + tag);
     }
 
     /** @param tags those of all process IDs that this Gateway's sessions can have */

@@ -1,5 +1,6 @@
 package io.spg99.gateway.cancel;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.gateway.GatewayMessage;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +71,7 @@ public final class SignalRelay {
     private SignalRelay() {}
 
     private static ServiceKey<Command> key(int tag) {
-        return ServiceKey.create(Command.class, "gateway-signal-" + tag);
+        return WireNames.serviceKey(Command.class, "gateway-signal-" + tag);
     }
 
     /** @param tag the part of a process ID that names this Gateway */

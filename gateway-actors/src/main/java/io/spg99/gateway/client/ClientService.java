@@ -1,6 +1,7 @@
 package io.spg99.gateway.client;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.base.actor.WireNames;
 import io.spg99.gateway.GatewayMessage;
 import java.time.Duration;
 import java.util.List;
@@ -82,7 +83,7 @@ public final class ClientService {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientService.class);
 
-    private static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "gateway-clients");
+    private static final ServiceKey<Command> KEY = WireNames.serviceKey(Command.class, "gateway-clients");
 
     /** The Receptionist answers from memory, so only an overloaded node takes this long. */
     private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(5);

@@ -1,5 +1,6 @@
 package io.spg99.gateway.client;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.gateway.GatewayMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +33,7 @@ public final class ListenerService {
     /** @param all whether every listener of the database on this Gateway has a server connection with its channels */
     public record Listening(boolean all) implements GatewayMessage {}
 
-    private static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "gateway-listeners");
+    private static final ServiceKey<Command> KEY = WireNames.serviceKey(Command.class, "gateway-listeners");
 
     private static final Duration PAUSE = Duration.ofMillis(20);
 

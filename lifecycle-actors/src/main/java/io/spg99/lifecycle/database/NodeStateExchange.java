@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.storage.message.MessageAssembler;
 import io.spg99.storage.message.MessagePart;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends this node's {@link NodeState} to the other compute nodes, and keeps theirs in {@link NodeStates}. */
 final class NodeStateExchange {
 
-    static final ServiceKey<Message> KEY = ServiceKey.create(Message.class, "spg99-node-states");
+    static final ServiceKey<Message> KEY = WireNames.serviceKey(Message.class, "spg99-node-states");
 
     /** Changes within this time are sent together. */
     private static final Duration BATCH = Duration.ofMillis(20);

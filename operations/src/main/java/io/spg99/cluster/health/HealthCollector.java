@@ -1,5 +1,6 @@
 package io.spg99.cluster.health;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.cluster.health.Diagnosis.Received;
 import io.spg99.lifecycle.http.ClusterFigures;
 import java.time.Duration;
@@ -24,7 +25,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class HealthCollector {
 
-    static final ServiceKey<Report> KEY = ServiceKey.create(Report.class, "spg99-health-collector");
+    static final ServiceKey<Report> KEY = WireNames.serviceKey(Report.class, "spg99-health-collector");
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 

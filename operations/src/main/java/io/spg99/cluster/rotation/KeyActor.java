@@ -1,5 +1,6 @@
 package io.spg99.cluster.rotation;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /** Runs on each node, and passes steps to its {@link KeyHolder} on another thread. It has no state. */
 final class KeyActor {
 
-    static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-keys");
+    static final ServiceKey<Request> KEY = WireNames.serviceKey(Request.class, "spg99-keys");
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyActor.class);
 

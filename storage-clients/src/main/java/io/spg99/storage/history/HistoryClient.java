@@ -1,5 +1,6 @@
 package io.spg99.storage.history;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.storage.MessageTooLargeException;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
@@ -34,7 +35,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class HistoryClient implements TimelineHistories {
 
-    public static final ServiceKey<HistoryCommand> KEY = ServiceKey.create(HistoryCommand.class, "spg99-history");
+    public static final ServiceKey<HistoryCommand> KEY = WireNames.serviceKey(HistoryCommand.class, "spg99-history");
 
     /** A service answers within this time, if only with {@link HistoryAnswer.Working}. */
     public static final Duration ANSWER_TIME = Duration.ofSeconds(2);

@@ -1,5 +1,6 @@
 package io.spg99.storage.pageserver;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.storage.StorageMessage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -10,7 +11,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 /** Tells other nodes where a Pageserver's page service listens. */
 public final class PageServiceLocator {
 
-    public static final ServiceKey<Locate> KEY = ServiceKey.create(Locate.class, "spg99-page-service");
+    public static final ServiceKey<Locate> KEY = WireNames.serviceKey(Locate.class, "spg99-page-service");
 
     public record Locate(ActorRef<Located> replyTo) implements StorageMessage {}
 

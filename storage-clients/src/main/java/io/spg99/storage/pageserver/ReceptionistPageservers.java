@@ -1,5 +1,6 @@
 package io.spg99.storage.pageserver;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.storage.wal.TimelineId;
 import java.util.Comparator;
 import java.util.List;
@@ -20,7 +21,7 @@ public final class ReceptionistPageservers implements PageserverDirectory {
 
     /** The key under which Pageservers register. */
     public static final ServiceKey<PageserverCommand> KEY =
-            ServiceKey.create(PageserverCommand.class, "spg99-pageserver");
+            WireNames.serviceKey(PageserverCommand.class, "spg99-pageserver");
 
     /** @param name with the node's address, which a reference to a local actor lacks: all nodes must choose alike */
     private record Named(ActorRef<PageserverCommand> actor, String name) {}

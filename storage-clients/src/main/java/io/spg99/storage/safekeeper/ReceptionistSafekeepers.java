@@ -1,5 +1,6 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,7 +29,7 @@ public final class ReceptionistSafekeepers implements SafekeeperDirectory {
 
     /** The key under which a group's Safekeeper of that ID registers. */
     public static ServiceKey<SafekeeperCommand> key(SafekeeperGroup group, SafekeeperId id) {
-        return ServiceKey.create(SafekeeperCommand.class, "spg99-safekeeper-" + group.qualify(id.value()));
+        return WireNames.serviceKey(SafekeeperCommand.class, "spg99-safekeeper-" + group.qualify(id.value()));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.base.actor.WireNames;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -36,10 +37,10 @@ public record StoreReport(
     public record Room(long freeBytes, int timelines, boolean full) {}
 
     public static final ServiceKey<StoreReport> LISTENERS =
-            ServiceKey.create(StoreReport.class, "spg99-safekeeper-reports");
+            WireNames.serviceKey(StoreReport.class, "spg99-safekeeper-reports");
 
     public static final ServiceKey<StoreReport> LISTENERS_OF_OTHER_GROUPS =
-            ServiceKey.create(StoreReport.class, "spg99-safekeeper-group-reports");
+            WireNames.serviceKey(StoreReport.class, "spg99-safekeeper-group-reports");
 
     public StoreReport {
         waits = MessageBounds.text(waits);

@@ -2,6 +2,7 @@ package io.spg99.nodes.safekeeper.store;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
+import io.spg99.base.actor.WireNames;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.Sleepers;
@@ -162,7 +163,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         this.home = home;
         this.timers = timers;
         this.safekeepers = new ReceptionistSafekeepers(claim.group());
-        this.storesKey = ServiceKey.create(
+        this.storesKey = WireNames.serviceKey(
                 StoreMessage.class, "spg99-safekeeper-" + claim.group().qualify("stores"));
         claim.locate(claim.store(), nodeOf(context.getSelf()));
         this.receptionist = context.getSystem().receptionist();

@@ -29,7 +29,7 @@ FROM ${MICROMAMBA} AS postgres-18
 USER root
 WORKDIR /source
 COPY distribution/postgres.sh distribution/
-COPY cluster-config/src/main/resources/io/spg99/cluster/builds cluster-config/src/main/resources/io/spg99/cluster/builds
+COPY server/src/main/resources/io/spg99/server/builds server/src/main/resources/io/spg99/server/builds
 RUN sh distribution/postgres.sh /postgres 18 /usr/lib/spg99/postgres/conda-forge-18
 
 FROM ${BASE}

@@ -14,22 +14,26 @@
   <modules>
     <module>test-rules</module>
     <module>base</module>
-    <module>postgres-runtime</module>
+    <module>settings</module>
+    <module>pgwire</module>
+    <module>postgres</module>
+    <module>cluster-config</module>
+    <module>console</module>
     <module>test-support</module>
     <module>storage-clients</module>
-    <module>storage-snapshots</module>
-    <module>compute-actors</module>
-    <module>storage-nodes</module>
-    <module>pg-wire</module>
     <module>gateway-actors</module>
-    <module>database-settings</module>
-    <module>lifecycle-actors</module>
-    <module>console</module>
-    <module>control-api</module>
-    <module>operations</module>
-    <module>cluster-config</module>
     <module>client</module>
+    <module>snapshot</module>
+    <module>safekeeper</module>
+    <module>compute-actors</module>
+    <module>pageserver</module>
+    <module>lifecycle-actors</module>
+    <module>catalog</module>
+    <module>control</module>
+    <module>operations</module>
+    <module>server</module>
     <module>simulation</module>
+    <module>harness</module>
     <module>benchmarks</module>
     <module>distribution</module>
     <module>multi-jvm-tests</module>
@@ -83,7 +87,7 @@
          The last option is the launcher's. -->
     <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=-15 -XX:-PrintWarnings -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- Without the second compiler, Java's AES-GCM is five times slower than its ChaCha20, and all WAL and pages pass it.
-         The launcher's own JVMs, the tests of storage-nodes and -Plong use AES. -->
+         The launcher's own JVMs, the tests of the storage servers and -Plong use AES. -->
     <test.tls>-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256</test.tls>
   </properties>
 
@@ -326,7 +330,27 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
-        <artifactId>postgres-runtime</artifactId>
+        <artifactId>settings</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>pgwire</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>postgres</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>cluster-config</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -341,57 +365,7 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
-        <artifactId>storage-snapshots</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>compute-actors</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>storage-nodes</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>database-settings</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>pg-wire</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
         <artifactId>gateway-actors</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>lifecycle-actors</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>console</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>control-api</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>operations</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.spg99</groupId>
-        <artifactId>cluster-config</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -401,7 +375,57 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
+        <artifactId>snapshot</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>safekeeper</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>compute-actors</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>pageserver</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>lifecycle-actors</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>catalog</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>control</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>operations</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
         <artifactId>simulation</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>harness</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -463,6 +487,23 @@
               </manifest>
             </archive>
           </configuration>
+          <executions>
+            <execution>
+              <!-- A module whose test fixtures others use gives this the phase "package". -->
+              <id>fixtures</id>
+              <phase>none</phase>
+              <goals>
+                <goal>test-jar</goal>
+              </goals>
+              <configuration>
+                <!-- Maven looks for this jar also in a build without tests. -->
+                <skip>false</skip>
+                <includes>
+                  <include>io/**</include>
+                </includes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -9,7 +9,7 @@
     <version>0.7.0</version>
   </parent>
   <artifactId>base</artifactId>
-  <description>Small helpers for files, time, text and actors, which every module may use</description>
+  <description>Helpers for files, threads, time, sockets, TLS, queues, text and actors, which every module may use</description>
 
   <dependencies>
     <dependency>
@@ -25,6 +25,16 @@
     <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>test-rules</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

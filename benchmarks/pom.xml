@@ -9,16 +9,12 @@
     <version>0.7.0</version>
   </parent>
   <artifactId>benchmarks</artifactId>
-  <description>spg99 bench, and the classes that start platforms as child processes</description>
+  <description>spg99 bench</description>
 
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>cluster-config</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
+      <artifactId>harness</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -35,30 +31,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>age</id>
-            <phase>process-classes</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>${maven.multiModuleProjectDirectory}/postgres-runtime/src/main/c/build.sh</argument>
-                <argument>${project.basedir}/src/main/c</argument>
-                <argument>${project.build.outputDirectory}/native</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -13,7 +13,7 @@
 
   <properties>
     <!-- The class path of every command. Each further jar makes the start slower. -->
-    <client.libraries>base,commons-io,database-settings,pg-wire,jackson-annotations,jackson-core,jackson-databind,snakeyaml,postgresql,zstd-jni</client.libraries>
+    <client.libraries>base,commons-io,settings,pgwire,jackson-annotations,jackson-core,jackson-databind,snakeyaml,postgresql,zstd-jni</client.libraries>
   </properties>
 
   <dependencies>
@@ -23,12 +23,12 @@
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>database-settings</artifactId>
+      <artifactId>settings</artifactId>
     </dependency>
     <dependency>
       <!-- The client only splits SQL with it. -->
       <groupId>io.spg99</groupId>
-      <artifactId>pg-wire</artifactId>
+      <artifactId>pgwire</artifactId>
       <exclusions>
         <exclusion>
           <groupId>io.netty</groupId>

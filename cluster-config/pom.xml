@@ -9,12 +9,12 @@
     <version>0.7.0</version>
   </parent>
   <artifactId>cluster-config</artifactId>
-  <description>Node assembly, roles, configuration, CLI</description>
+  <description>Pekko's configuration, and how members detect failures, pace their gossip and serialize messages</description>
 
   <dependencies>
     <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-actor-typed_${scala.binary}</artifactId>
+      <groupId>io.spg99</groupId>
+      <artifactId>base</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
@@ -26,69 +26,7 @@
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-typed_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-query_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-jdbc_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-slf4j_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-http_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>storage-clients</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>storage-nodes</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>compute-actors</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>gateway-actors</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>lifecycle-actors</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>control-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>operations</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Annotations in PgJDBC's class files: the compiler warns where it cannot find them. -->
-      <groupId>org.checkerframework</groupId>
-      <artifactId>checker-qual</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.nimbusds</groupId>
-      <artifactId>nimbus-jose-jwt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
+      <artifactId>pekko-serialization-jackson_${scala.binary}</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
@@ -101,13 +39,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>test-rules</artifactId>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>test-support</artifactId>
+      <artifactId>test-rules</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

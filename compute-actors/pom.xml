@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>storage-snapshots</artifactId>
+      <artifactId>snapshot</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -96,7 +96,7 @@
             <configuration>
               <executable>sh</executable>
               <arguments>
-                <argument>${maven.multiModuleProjectDirectory}/postgres-runtime/src/main/c/build.sh</argument>
+                <argument>${maven.multiModuleProjectDirectory}/postgres/src/main/c/build.sh</argument>
                 <argument>${project.basedir}/src/main/c</argument>
                 <argument>${project.build.outputDirectory}/native</argument>
               </arguments>

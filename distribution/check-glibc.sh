@@ -10,7 +10,7 @@ for file; do
     newer=$(LC_ALL=C grep --text --only-matching --extended-regexp '([A-Za-z0-9_]+@+)?GLIBC_[A-Z0-9_.]+' "$file" | sort -u |
         awk -F 'GLIBC_' -v declared="$declared" 'split($2, number, ".") < 2 || number[2] > declared + 0 { printf " %s", $0 }')
     [ -n "$newer" ] || continue
-    echo "packages: they declare glibc 2.$declared, but $file needs$newer. See postgres-runtime/src/main/c/spg99_glibc.h." >&2
+    echo "packages: they declare glibc 2.$declared, but $file needs$newer. See postgres/src/main/c/spg99_glibc.h." >&2
     status=1
 done
 exit "$status"

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>cluster-config</artifactId>
+      <artifactId>server</artifactId>
     </dependency>
   </dependencies>
 
@@ -42,7 +42,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeArtifactIds>simulation,benchmarks</excludeArtifactIds>
+              <excludeArtifactIds>simulation,harness,benchmarks</excludeArtifactIds>
               <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
             </configuration>
           </execution>
@@ -55,7 +55,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <includeArtifactIds>simulation,benchmarks</includeArtifactIds>
+              <includeArtifactIds>simulation,harness,benchmarks</includeArtifactIds>
               <outputDirectory>${project.build.directory}/dist/tools</outputDirectory>
             </configuration>
           </execution>

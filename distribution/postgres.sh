@@ -4,7 +4,7 @@
 # machine. Its libraries look for their certificates and terminal descriptions in the destination.
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
-packages=$here/../cluster-config/src/main/resources/io/spg99/cluster/builds/packages.txt
+packages=$here/../server/src/main/resources/io/spg99/server/builds/packages.txt
 work=$1 server=postgresql=$2 destination=${3:-}
 environment=$work/environment
 build=$work/build

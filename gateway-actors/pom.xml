@@ -18,11 +18,11 @@
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>pg-wire</artifactId>
+      <artifactId>pgwire</artifactId>
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>postgres-runtime</artifactId>
+      <artifactId>base</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
@@ -120,7 +120,7 @@
             <configuration>
               <executable>sh</executable>
               <arguments>
-                <argument>${maven.multiModuleProjectDirectory}/postgres-runtime/src/main/c/build.sh</argument>
+                <argument>${maven.multiModuleProjectDirectory}/postgres/src/main/c/build.sh</argument>
                 <argument>${project.basedir}/src/main/c</argument>
                 <argument>${project.build.outputDirectory}/native</argument>
               </arguments>

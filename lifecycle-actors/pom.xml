@@ -14,7 +14,7 @@
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>database-settings</artifactId>
+      <artifactId>settings</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

@@ -22,23 +22,11 @@
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>storage-clients</artifactId>
+      <artifactId>pageserver</artifactId>
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>storage-nodes</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>compute-actors</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>lifecycle-actors</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>control-api</artifactId>
+      <artifactId>control</artifactId>
     </dependency>
     <dependency>
       <!-- Annotations in PgJDBC's class files: the compiler warns where it cannot find them. -->

@@ -9,12 +9,12 @@
     <version>0.7.0</version>
   </parent>
   <artifactId>simulation</artifactId>
-  <description>spg99 verify: the seeded simulation of the WAL protocol</description>
+  <description>spg99 verify: the seeded simulations of the WAL protocol and the history</description>
 
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>cluster-config</artifactId>
+      <artifactId>server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>

@@ -14,7 +14,7 @@
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>postgres-runtime</artifactId>
+      <artifactId>postgres</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

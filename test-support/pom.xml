@@ -18,7 +18,7 @@
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>postgres-runtime</artifactId>
+      <artifactId>postgres</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

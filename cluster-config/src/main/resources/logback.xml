@@ -1,5 +1,5 @@
 <configuration>
-  <conversionRule conversionWord="databaseName" class="io.spg99.cluster.cli.DatabaseNameConverter"/>
+  <conversionRule conversionWord="databaseName" class="io.spg99.server.cli.DatabaseNameConverter"/>
   <!-- What a client has written makes no second line and speaks to no terminal: control and format characters become
        spaces, in exceptions all but the line ends before what belongs to a stack trace. -->
   <variable name="LINE" value="%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX,UTC} %-5level [%logger{20}] %replace(%databaseName%replace(%mdc{database}){'(.+)','database=$1 '}%msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+',' '}%n%replace(%ex{12}){'(?:[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]|\n(?!\tat |\t\.\.\. |\t?Caused by: |\t?Suppressed: |\t?Wrapped by: |\z))+',' '}"/>
@@ -16,7 +16,7 @@
       <pattern>${LINE}</pattern>
     </encoder>
   </appender>
-  <appender name="CONSOLE" class="io.spg99.cluster.cli.ConsoleLog">
+  <appender name="CONSOLE" class="io.spg99.server.cli.ConsoleLog">
     <format>${spg99.log.console:-off}</format>
     <pattern>${LINE}</pattern>
   </appender>

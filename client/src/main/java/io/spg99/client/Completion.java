@@ -1,5 +1,20 @@
 package io.spg99.client;
 
+import io.spg99.client.api.Api;
+import io.spg99.client.api.DatabaseName;
+import io.spg99.client.api.Profiles;
+import io.spg99.client.api.Size;
+import io.spg99.client.command.Call;
+import io.spg99.client.command.Command;
+import io.spg99.client.command.CommandLine;
+import io.spg99.client.command.Help;
+import io.spg99.client.command.access.KeyCommands;
+import io.spg99.client.command.cluster.GroupCommands;
+import io.spg99.client.command.cluster.NodeCommands;
+import io.spg99.client.command.database.DatabaseCommands;
+import io.spg99.client.command.monitoring.AwakeDatabases;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.Json;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,6 +1,46 @@
 package io.spg99.client;
 
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.api.Http;
+import io.spg99.client.apply.ApplyCommand;
+import io.spg99.client.command.Command;
+import io.spg99.client.command.CommandLine;
+import io.spg99.client.command.access.GrantCommands;
+import io.spg99.client.command.access.KeyCommands;
+import io.spg99.client.command.access.PeopleCommands;
+import io.spg99.client.command.access.ProfileCommands;
+import io.spg99.client.command.cluster.GroupCommands;
+import io.spg99.client.command.cluster.NodeCommands;
+import io.spg99.client.command.cluster.RotateCommands;
+import io.spg99.client.command.cluster.ServerCommands;
+import io.spg99.client.command.cluster.TokenCommands;
+import io.spg99.client.command.connect.Dsn;
+import io.spg99.client.command.connect.LoginsCommand;
+import io.spg99.client.command.connect.ProgramCommands;
+import io.spg99.client.command.database.DatabaseCommands;
+import io.spg99.client.command.database.DeletionCommands;
+import io.spg99.client.command.database.TenantCommands;
+import io.spg99.client.command.history.BranchCommands;
+import io.spg99.client.command.history.DiffCommand;
+import io.spg99.client.command.history.HistoryCommand;
+import io.spg99.client.command.history.IntegrityCommands;
+import io.spg99.client.command.history.PointCommands;
+import io.spg99.client.command.history.RequiredScriptCommand;
+import io.spg99.client.command.history.RestoreCommands;
+import io.spg99.client.command.history.TimelineCommands;
+import io.spg99.client.command.history.UpgradeCommand;
+import io.spg99.client.command.monitoring.AuditCommand;
+import io.spg99.client.command.monitoring.ClientsCommand;
+import io.spg99.client.command.monitoring.EventsCommand;
+import io.spg99.client.command.monitoring.JobsCommand;
+import io.spg99.client.command.monitoring.MonitoringCommands;
+import io.spg99.client.command.operation.OperationCommands;
+import io.spg99.client.command.transfer.TransferCommands;
+import io.spg99.client.each.EachCommand;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.Output;
+import io.spg99.client.io.ShellCaller;
+import io.spg99.client.mcp.McpCommand;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.settings.CheckedOutput;
 import io.spg99.settings.HttpsProxy;
 import java.io.FileDescriptor;
@@ -20,7 +60,7 @@ public final class Main {
 
     public static void main(String[] arguments) {
         HttpsProxy.allowPasswords();
-        Caller caller = new Caller(
+        ShellCaller caller = new ShellCaller(
                 System.getenv(),
                 Path.of(""),
                 System.in,
@@ -60,7 +100,7 @@ public final class Main {
                                 DeletionCommands.undelete()),
                         Stream.of(Dsn.command(), LoginsCommand.command()),
                         ProgramCommands.all().stream(),
-                        Stream.of(Events.command(), AuditCommand.command(), ClientsCommand.command()),
+                        Stream.of(EventsCommand.command(), AuditCommand.command(), ClientsCommand.command()),
                         MonitoringCommands.all().stream(),
                         Stream.of(JobsCommand.command()),
                         KeyCommands.all().stream(),
@@ -79,7 +119,7 @@ public final class Main {
     }
 
     /** @return the exit code */
-    static int run(List<String> words, Caller caller) {
+    static int run(List<String> words, ShellCaller caller) {
         int exitCode = execute(words, caller);
         Optional<String> lost = caller.out() instanceof CheckedOutput out ? out.failure() : Optional.empty();
         if (lost.isEmpty()) {
@@ -89,7 +129,7 @@ public final class Main {
         return exitCode == 0 || exitCode == Failure.DIFFERENT ? Failure.FAILED : exitCode;
     }
 
-    private static int execute(List<String> words, Caller caller) {
+    private static int execute(List<String> words, ShellCaller caller) {
         try {
             new CommandLine(commands()).run(words, caller);
             return 0;

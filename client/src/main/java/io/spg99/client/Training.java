@@ -1,5 +1,8 @@
 package io.spg99.client;
 
+import io.spg99.client.api.Http;
+import io.spg99.client.io.Json;
+import io.spg99.client.io.ShellCaller;
 import io.spg99.settings.CheckedOutput;
 import io.spg99.settings.HttpsProxy;
 import java.io.BufferedReader;
@@ -68,7 +71,7 @@ public final class Training {
             // A command finds its server in a file or in the environment.
             for (Map<String, String> environment :
                     List.of(Map.of("PATH", path), Map.of("PATH", path, "SPG99_URL", url, "SPG99_TOKEN", "training"))) {
-                Caller caller = new Caller(
+                ShellCaller caller = new ShellCaller(
                         environment,
                         directory,
                         new ByteArrayInputStream(new byte[0]),

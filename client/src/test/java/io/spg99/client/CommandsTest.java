@@ -5,7 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.client.FakeApiServer.Outcome;
+import io.spg99.client.api.Api;
+import io.spg99.client.api.Refusals;
+import io.spg99.client.command.Command;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.Json;
+import io.spg99.client.option.TimeOptions;
 import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,11 +36,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Commands as a script calls them: without a terminal. */
 class CommandsTest {
 
-    private FakePlatform platform;
+    private FakeApiServer platform;
 
     @BeforeEach
     void start() throws IOException {
-        platform = new FakePlatform();
+        platform = new FakeApiServer();
         platform.add("acme", "shop", "blog");
         platform.add("demo", "app");
     }
@@ -207,10 +213,10 @@ class CommandsTest {
     @Test
     void whatTheServerRefusesIsSaidInItsWordsWithAnExitCode() {
         assertRefused(Failure.FAILED, "there is no such thing", "db", "show", "acme/nothing");
-        platform.answers.put("/v2/tenants", FakePlatform.error(403, "Forbidden", "this key may only look"));
+        platform.answers.put("/v2/tenants", FakeApiServer.error(403, "Forbidden", "this key may only look"));
         assertRefused(Failure.NOT_ALLOWED, "this key may only look", "tenant", "create", "new");
         platform.answers.put(
-                "/v2/tenants/acme/dbs/shop/start", FakePlatform.error(409, "OperationDisabled", "start is disabled"));
+                "/v2/tenants/acme/dbs/shop/start", FakeApiServer.error(409, "OperationDisabled", "start is disabled"));
         assertRefused(Failure.NOT_ALLOWED, "start is disabled", "db", "start", "acme/shop");
         platform.answers.put("/v2/tenants", new Api.Answer(502, "<html>"));
         assertRefused(Failure.FAILED, "is it the right address?", "tenant", "list");
@@ -260,14 +266,14 @@ class CommandsTest {
             """)
     void anErrorOfTheApiIsToldInTheTermsOfTheCommand(
             String call, String path, int status, String details, String said, String told) {
-        platform.answers.put(path, FakePlatform.refusal(status, said, details));
+        platform.answers.put(path, FakeApiServer.refusal(status, said, details));
         assertEquals("spg99: " + told + "\n", platform.run(call.split(" ")).err());
     }
 
     @Test
     void statusSaysWhetherObjectStorageIsEncrypted() {
         for (boolean encrypted : List.of(true, false)) {
-            platform.answers.put("/v2/health", FakePlatform.good(200, Json.parse("""
+            platform.answers.put("/v2/health", FakeApiServer.good(200, Json.parse("""
                     {"ready": true, "roles": {}, "encrypted": %s}""".formatted(encrypted))));
 
             String shown = platform.run("status").out();
@@ -280,14 +286,14 @@ class CommandsTest {
     void statusShowsEachProblemWithItsFixAndSucceedsWhileThePlatformWorks() {
         Json health = Json.parse("""
                 {"ready": true, "roles": {"control": {"live": true, "ready": true, "detail": "it answers"}}}""");
-        platform.answers.put("/v2/health", FakePlatform.good(200, health));
-        FakePlatform.Outcome healthy = platform.run("status");
+        platform.answers.put("/v2/health", FakeApiServer.good(200, health));
+        FakeApiServer.Outcome healthy = platform.run("status");
         assertEquals(platform.url() + " is ready.\n", healthy.err());
 
-        platform.answers.put("/v2/health", FakePlatform.good(200, health.with("problems", Json.parse("""
+        platform.answers.put("/v2/health", FakeApiServer.good(200, health.with("problems", Json.parse("""
                 [{"kind": "disk", "message": "db2 is full", "fix": "free it",
                   "since": "2026-03-01T09:30:00.5Z"}]"""))));
-        FakePlatform.Outcome degraded = platform.run("status");
+        FakeApiServer.Outcome degraded = platform.run("status");
         assertEquals(0, degraded.exitCode());
         assertEquals(
                 healthy.out() + "\nProblem (disk, since 2026-03-01T09:30:00Z): db2 is full\n  What to do: free it\n",
@@ -301,7 +307,7 @@ class CommandsTest {
         String hidden = "b".repeat(32);
         giveProblem("databases %s, %s and 2 more: timelines/%s/x".formatted(hidden, shop, shop), "repair it");
         Json found = Json.list(List.of(platform.database("acme", "shop").with("id", shop)));
-        platform.answers.put("/v2/dbs", FakePlatform.good(200, Json.object().with("items", found)));
+        platform.answers.put("/v2/dbs", FakeApiServer.good(200, Json.object().with("items", found)));
         String named = platform.run("status").out();
         assertTrue(named.contains("databases %s, acme/shop and 2 more: timelines/%s/x".formatted(hidden, shop)), named);
         assertFalse(platform.run("status", "-o", "json").out().contains("acme"));
@@ -315,7 +321,7 @@ class CommandsTest {
     void statusKeepsTheIdIfTheSearchIsRefusedOrHangs() {
         String message = "database " + "a".repeat(32) + ": commits wait";
         giveProblem(message, "wait");
-        platform.answers.put("/v2/dbs", FakePlatform.error(403, "Forbidden", "not with this key"));
+        platform.answers.put("/v2/dbs", FakeApiServer.error(403, "Forbidden", "not with this key"));
         Outcome refused = platform.run("status");
         assertEquals(0, refused.exitCode());
         assertTrue(refused.out().contains(message), refused.out());
@@ -326,7 +332,7 @@ class CommandsTest {
         try {
             assertEquals(refused, platform.run("status"));
         } finally {
-            late.complete(FakePlatform.error(503, "Unavailable", "the catalog is unavailable"));
+            late.complete(FakeApiServer.error(503, "Unavailable", "the catalog is unavailable"));
         }
     }
 
@@ -602,12 +608,12 @@ class CommandsTest {
                 Stream.of(System.getenv("PATH").split(":", -1))
                         .anyMatch(path -> Files.isExecutable(Path.of(path, "psql"))),
                 "psql is not installed");
-        String script = FakePlatform.run(
+        String script = FakeApiServer.run(
                         Map.of(
                                 "SPG99_URL",
                                 platform.url(),
                                 "SPG99_TOKEN",
-                                FakePlatform.KEY,
+                                FakeApiServer.KEY,
                                 "PATH",
                                 System.getenv("PATH")),
                         Path.of(""),

@@ -4,7 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.client.FakeApiServer.Outcome;
+import io.spg99.client.api.Api;
+import io.spg99.client.command.Command;
+import io.spg99.client.command.CommandLine;
+import io.spg99.client.io.Json;
+import io.spg99.client.io.ShellCaller;
 import io.spg99.settings.CheckedOutput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -126,7 +131,7 @@ class FullOutputTest {
     @Test
     void aClosedPipeDoesNotEndTheWork() throws IOException {
         Files.writeString(directory.resolve("wanted.yaml"), "tenants: [acme]");
-        try (FakePlatform platform = new FakePlatform();
+        try (FakeApiServer platform = new FakeApiServer();
                 OutputStream closed = closedPipe()) {
             Outcome outcome = run(platform, words("apply -f wanted.yaml"), closed);
 
@@ -183,7 +188,7 @@ class FullOutputTest {
     }
 
     private Outcome run(List<String> words, OutputStream out) throws IOException {
-        try (FakePlatform platform = new FakePlatform()) {
+        try (FakeApiServer platform = new FakeApiServer()) {
             platform.moreRoutes = (method, uri, body) -> Optional.of(new Api.Answer(200, answer(uri)));
             Files.writeString(
                     Files.createDirectories(directory.resolve("secrets")).resolve("node.secret"), "secret");
@@ -191,7 +196,7 @@ class FullOutputTest {
                     directory.resolve("dev.json"),
                     Json.object()
                             .with("api_url", platform.url())
-                            .with("api_key", FakePlatform.KEY)
+                            .with("api_key", FakeApiServer.KEY)
                             .line());
             Files.writeString(directory.resolve("platform.yaml"), "tenants: [shop]");
             run(platform, List.of("login", platform.url(), "--name", "prod"), OutputStream.nullOutputStream());
@@ -222,16 +227,16 @@ class FullOutputTest {
                 : "{%s, \"total\": 1, \"items\": [{%1$s}]}".formatted(fields);
     }
 
-    private Outcome run(FakePlatform platform, List<String> words, OutputStream out) {
+    private Outcome run(FakeApiServer platform, List<String> words, OutputStream out) {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         // The command login reads a key, and mcp answers this line with an error.
-        String input = FakePlatform.KEY;
+        String input = FakeApiServer.KEY;
         int exitCode = Main.run(
                 words,
-                new Caller(
+                new ShellCaller(
                         Map.of(
                                 "SPG99_URL", platform.url(),
-                                "SPG99_TOKEN", FakePlatform.KEY,
+                                "SPG99_TOKEN", FakeApiServer.KEY,
                                 "HOME", directory.toString(),
                                 "PATH", programs.toString()),
                         directory,

@@ -4,7 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.client.FakeApiServer.Outcome;
+import io.spg99.client.api.Size;
+import io.spg99.client.command.Call;
+import io.spg99.client.command.Command;
+import io.spg99.client.command.CommandLine;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.ShellCaller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -26,7 +32,7 @@ class HelpTest {
     static final Pattern SHELL_WORD = Pattern.compile("'[^']*'|\\S+");
 
     private static Outcome run(String line) {
-        return FakePlatform.run(Map.of(), Path.of(""), "", line.strip().split(" +"));
+        return FakeApiServer.run(Map.of(), Path.of(""), "", line.strip().split(" +"));
     }
 
     /** Returns the names of all commands and groups, and the empty name of the main page. */
@@ -62,7 +68,7 @@ class HelpTest {
 
     private static void parse(List<String> words) {
         Command command = new CommandLine(Main.commands()).find(words).orElseThrow();
-        Caller caller = new Caller(
+        ShellCaller caller = new ShellCaller(
                 Map.of(), Path.of(""), InputStream.nullInputStream(), System.out, System.err, Optional.empty());
         new Call(command, words.subList(command.name().split(" ").length, words.size()), caller).checkArguments();
     }

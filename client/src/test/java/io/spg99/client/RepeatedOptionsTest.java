@@ -4,8 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.client.Command.Option;
-import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.client.FakeApiServer.Outcome;
+import io.spg99.client.command.Call;
+import io.spg99.client.command.Command;
+import io.spg99.client.command.Command.Option;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.ShellCaller;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class RepeatedOptionsTest {
 
     private static Call call(Command command, String... words) {
-        Caller caller = new Caller(
+        ShellCaller caller = new ShellCaller(
                 Map.of(), Path.of(""), InputStream.nullInputStream(), System.out, System.err, Optional.empty());
         return new Call(command, List.of(words), caller);
     }
@@ -78,6 +82,6 @@ class RepeatedOptionsTest {
                         Failure.WRONG_CALL,
                         "",
                         "spg99: --profile is given twice with different values; give it once\n"),
-                FakePlatform.run(Map.of(), Path.of(""), "", "--profile", "test", "db", "list", "--profile", "live"));
+                FakeApiServer.run(Map.of(), Path.of(""), "", "--profile", "test", "db", "list", "--profile", "live"));
     }
 }

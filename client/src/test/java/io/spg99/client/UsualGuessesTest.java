@@ -1,11 +1,19 @@
 package io.spg99.client;
 
-import static io.spg99.client.EachFixture.expect;
+import static io.spg99.client.each.EachFixture.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.client.FakeApiServer.Outcome;
+import io.spg99.client.api.Api;
+import io.spg99.client.command.Command;
+import io.spg99.client.command.Help;
+import io.spg99.client.database.DatabaseTable;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.Json;
+import io.spg99.client.io.Output;
+import io.spg99.client.io.ShellCaller;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class UsualGuessesTest {
 
     @AutoClose
-    private final FakePlatform platform = new FakePlatform();
+    private final FakeApiServer platform = new FakeApiServer();
 
     UsualGuessesTest() throws IOException {
         platform.add("acme", "shop", "blog");
@@ -131,8 +139,8 @@ class UsualGuessesTest {
                     .with("last_used_at", "2027-01-04T11:55:00.5Z"));
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-            Caller caller =
-                    new Caller(Map.of(), Path.of(""), InputStream.nullInputStream(), out, out, Optional.empty());
+            ShellCaller caller =
+                    new ShellCaller(Map.of(), Path.of(""), InputStream.nullInputStream(), out, out, Optional.empty());
 
             DatabaseTable.printShort(new Output(caller, "table"), databases, now);
 
@@ -153,7 +161,7 @@ class UsualGuessesTest {
     void theConsolesLinkLogsIn_withoutTheKey() {
         platform.answers.put(
                 "/v2/keys/current/login-link",
-                FakePlatform.good(201, Json.object().with("path", "/#login=once")));
+                FakeApiServer.good(201, Json.object().with("path", "/#login=once")));
 
         assertEquals(platform.url() + "/#login=once\n", run("console").out());
         assertEquals(

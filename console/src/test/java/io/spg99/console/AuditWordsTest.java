@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class AuditWordsTest {
 
-    private static final Path API = Path.of("../control-api/src/main/resources/io/spg99/lifecycle/http/openapi.json");
+    private static final Path API = Path.of("../control/src/main/resources/io/spg99/control/openapi/openapi.json");
 
     private static final Pattern CHANGE =
             Pattern.compile("\"(?:post|put|patch|delete)\": \\{\\s*\"operationId\": \"(\\w+)\"");

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.JarURLConnection;

@@ -3,9 +3,9 @@ package io.spg99.console;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

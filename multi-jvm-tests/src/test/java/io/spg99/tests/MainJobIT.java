@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.LiveTree;
-import io.spg99.tests.process.PostgresProcesses;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.LiveTree;
+import io.spg99.harness.PostgresProcesses;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.SharedDev;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -133,7 +135,7 @@ class MainJobIT {
                 .awaitDatabase(
                         kept.tenant(),
                         kept.database(),
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         json -> json.path("snapshot_lsn").isTextual()
                                 && json.path("snapshot_lsn").equals(json.path("wal_lsn"))
                                 && json.path("storage_bytes").asLong() > 0);
@@ -160,7 +162,7 @@ class MainJobIT {
                 .awaitDatabase(
                         kept.tenant(),
                         kept.database(),
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         json -> json.path("state").asText().equals("ready"));
         List<String> caches = new ArrayList<>();
         for (Path base : PostgresProcesses.directoriesNamed(dev.data(), "base")) {
@@ -185,7 +187,7 @@ class MainJobIT {
                 .awaitDatabase(
                         idle.tenant(),
                         idle.database(),
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         json -> json.path("state").asText().equals("stopped"));
         assertEquals(List.of(), PostgresProcesses.ofDatabase(dev.data(), idle.id()));
     }
@@ -269,7 +271,7 @@ class MainJobIT {
                         .delete("/v2/tenants/gone/dbs/app?force=true&purge=true")
                         .status());
         Awaitility.await("database gone")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> dev.api().get("/v2/tenants/gone/dbs/app").status() == 404);
         assertEquals(List.of(), PostgresProcesses.ofDatabase(dev.data(), gone.id()));
         for (String safekeeper : List.of("sk1", "sk2", "sk3")) {

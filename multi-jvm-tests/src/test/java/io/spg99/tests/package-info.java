@@ -1,4 +1,4 @@
-/** Tests of the whole: its architecture, and the platform as its users meet it. */
+/** The test of the main job, which every {@code mvn verify} runs. Each suite has a package below this one. */
 @NullMarked
 package io.spg99.tests;
 

@@ -1,9 +1,9 @@
 package io.spg99.base.actor;
 
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.testing.rules.Waits;
+import io.spg99.testrules.Waits;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;

@@ -1,6 +1,6 @@
 package io.spg99.client.each;
 
-import io.spg99.client.transfer.ParentDeath;
+import io.spg99.client.postgres.ParentDeathSignal;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -9,7 +9,7 @@ import java.nio.file.Path;
 
 /**
  * The process group of one program. If this process is killed before {@link #close}, a waiting shell sends SIGTERM to
- * the group. {@link ParentDeath} alone would reach only a wrapper script, and not the tool that it runs.
+ * the group. {@link ParentDeathSignal} alone would reach only a wrapper script, and not the tool that it runs.
  */
 final class ProgramGroup implements AutoCloseable {
 
@@ -30,7 +30,7 @@ final class ProgramGroup implements AutoCloseable {
     }
 
     Process start(ProcessBuilder program) throws IOException {
-        ParentDeath.arrange(inOwnSession(program));
+        ParentDeathSignal.arrange(inOwnSession(program));
         Process process = program.start();
         watcher.println(process.pid());
         return process;

@@ -2,7 +2,7 @@ package io.spg99.client.each;
 
 import io.spg99.client.each.ReadOnlyQuery.Column;
 import io.spg99.client.each.ReadOnlyQuery.Kind;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.TransferFailure;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,8 +1,8 @@
 package io.spg99.client.each;
 
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Field;
@@ -44,12 +44,13 @@ public final class ReadOnlyQuery implements AutoCloseable {
             throw new SQLException("the database cannot enforce a read-only session, so the query was not run");
         }
         // The database may have stored a number of digits that rounds floats.
-        Sql.execute(connection, "SET TimeZone = 'UTC'; SET extra_float_digits = 3");
+        SmallQueries.execute(connection, "SET TimeZone = 'UTC'; SET extra_float_digits = 3");
         if (!limit.isZero()) {
-            Sql.execute(connection, "SET statement_timeout = " + Math.min(limit.toMillis(), Integer.MAX_VALUE));
+            SmallQueries.execute(
+                    connection, "SET statement_timeout = " + Math.min(limit.toMillis(), Integer.MAX_VALUE));
         }
         // The transaction is never committed.
-        Sql.execute(connection, "BEGIN");
+        SmallQueries.execute(connection, "BEGIN");
         PGStream server = streamOf(connection);
         // Parse, Bind, Describe and Execute for the unnamed statement, without parameters and with text results.
         send(server, 'P', "\0" + sql + "\0\0\0");

@@ -1,6 +1,6 @@
 package io.spg99.client.each;
 
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.TransferFailure;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,4 +1,4 @@
-/** The parts of {@code spg99 each} that know nothing of the HTTP API: the user's program, and the read-only query. */
+/** The command {@code spg99 each}, which runs a query, a program or an upgrade on many databases. */
 @NullMarked
 package io.spg99.client.each;
 

@@ -14,13 +14,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The tools that change nothing. */
-record ReadTools(JsonApi api, Scripts scripts) {
+record ReadTools(JsonApi api, AgentScripts scripts) {
 
     private static final int MOST_ROWS = 1000;
     private static final int DEFAULT_ITEMS = 20;
 
-    private static final Parameter LIMIT =
-            Parameter.number("limit", 1, 100, "The most items to return. Default: " + DEFAULT_ITEMS + ".");
+    private static final ToolParameter LIMIT =
+            ToolParameter.number("limit", 1, 100, "The most items to return. Default: " + DEFAULT_ITEMS + ".");
 
     List<Tool> all() {
         return List.of(
@@ -28,60 +28,63 @@ record ReadTools(JsonApi api, Scripts scripts) {
                         "list_databases",
                         "List databases and branches. A stopped database wakes when it gets SQL.",
                         this::listDatabases,
-                        Parameter.text("search", "A part of the name."),
+                        ToolParameter.text("search", "A part of the name."),
                         LIMIT,
-                        Parameter.number("offset", 0, Integer.MAX_VALUE, "How many items to skip.")),
+                        ToolParameter.number("offset", 0, Integer.MAX_VALUE, "How many items to skip.")),
                 tool(
                         "describe_schema",
                         "List tables, views, enums, functions and extensions, or describe one table or view in full.",
                         this::describe,
-                        Database.PARAMETER,
-                        Parameter.text("schema", "List only this schema."),
-                        Parameter.text(
+                        NamedDatabase.PARAMETER,
+                        ToolParameter.text("schema", "List only this schema."),
+                        ToolParameter.text(
                                 "table", "Describe this table or view. Name it as in SQL, such as sales.orders.")),
                 tool(
                         "run_sql",
                         "Run SQL in a read-only session. Each call has a new session. Values come back as text.",
                         this::runSql,
-                        Database.PARAMETER,
-                        Scripts.SQL,
-                        Parameter.number(
+                        NamedDatabase.PARAMETER,
+                        AgentScripts.SQL,
+                        ToolParameter.number(
                                 "max_rows",
                                 1,
                                 MOST_ROWS,
-                                "For each statement. Default: " + Scripts.DEFAULT_ROWS + ".")),
+                                "For each statement. Default: " + AgentScripts.DEFAULT_ROWS + ".")),
                 tool(
                         "explain_sql",
                         "Show the plan of a statement.",
                         this::explain,
-                        Database.PARAMETER,
-                        Parameter.text("sql", "One statement, without EXPLAIN.").required(),
-                        Parameter.flag("analyze", "Also run it, in a read-only session, and show the actual times.")),
+                        NamedDatabase.PARAMETER,
+                        ToolParameter.text("sql", "One statement, without EXPLAIN.")
+                                .required(),
+                        ToolParameter.flag(
+                                "analyze", "Also run it, in a read-only session, and show the actual times.")),
                 tool(
                         "diff_schema",
                         "Show how a schema differs from that of another database or moment.",
                         this::diff,
-                        Database.PARAMETER,
-                        Parameter.text("against", "The database with the old schema. Default: the parent of a branch."),
-                        Parameter.moment("at", "The moment of the new schema"),
-                        Parameter.moment("against_at", "The moment of the old schema")),
+                        NamedDatabase.PARAMETER,
+                        ToolParameter.text(
+                                "against", "The database with the old schema. Default: the parent of a branch."),
+                        ToolParameter.moment("at", "The moment of the new schema"),
+                        ToolParameter.moment("against_at", "The moment of the old schema")),
                 tool(
                         "show_history",
                         "Show the restorable period, restore points, restores, and commits that dropped or changed much.",
                         this::history,
-                        Database.PARAMETER,
+                        NamedDatabase.PARAMETER,
                         LIMIT),
                 tool(
                         "list_slow_queries",
                         "List the statements that took the most time in total, and those that are running.",
                         this::slowQueries,
-                        Database.PARAMETER,
+                        NamedDatabase.PARAMETER,
                         LIMIT));
     }
 
     private static Tool tool(
-            String name, String description, Function<JsonNode, ObjectNode> action, Parameter... parameters) {
-        return new Tool(name, Access.READ_ONLY, description, List.of(parameters), action);
+            String name, String description, Function<JsonNode, ObjectNode> action, ToolParameter... parameters) {
+        return new Tool(name, AgentAccess.READ_ONLY, description, List.of(parameters), action);
     }
 
     private static ObjectNode withLimit(JsonNode arguments, String... others) {
@@ -114,7 +117,7 @@ record ReadTools(JsonApi api, Scripts scripts) {
     }
 
     private ObjectNode describe(JsonNode arguments) {
-        Database database = Database.in(arguments);
+        NamedDatabase database = NamedDatabase.in(arguments);
         String schema = arguments.path("schema").asText();
         String table = arguments.path("table").asText();
         if (table.isEmpty()) {
@@ -137,15 +140,15 @@ record ReadTools(JsonApi api, Scripts scripts) {
 
     private ObjectNode runSql(JsonNode arguments) {
         return scripts.read(
-                Database.in(arguments),
+                NamedDatabase.in(arguments),
                 arguments.path("sql").asText(),
-                arguments.path("max_rows").asInt(Scripts.DEFAULT_ROWS));
+                arguments.path("max_rows").asInt(AgentScripts.DEFAULT_ROWS));
     }
 
     private ObjectNode explain(JsonNode arguments) {
         String explain = arguments.path("analyze").asBoolean() ? "EXPLAIN (ANALYZE, BUFFERS) " : "EXPLAIN ";
         ObjectNode answer = scripts.read(
-                Database.in(arguments), explain + arguments.path("sql").asText(), MOST_ROWS);
+                NamedDatabase.in(arguments), explain + arguments.path("sql").asText(), MOST_ROWS);
         if (answer.has(Tool.ERROR)) {
             // The position counts the words that were added here.
             answer.withObject(Tool.ERROR).remove("position");
@@ -162,7 +165,7 @@ record ReadTools(JsonApi api, Scripts scripts) {
     }
 
     private ObjectNode diff(JsonNode arguments) {
-        Database database = Database.in(arguments);
+        NamedDatabase database = NamedDatabase.in(arguments);
         ObjectNode query = JsonApi.pick(arguments, "at", "against_at");
         if (arguments.has("against")) {
             query.put(
@@ -173,12 +176,12 @@ record ReadTools(JsonApi api, Scripts scripts) {
     }
 
     private ObjectNode history(JsonNode arguments) {
-        String path = Database.in(arguments).path();
+        String path = NamedDatabase.in(arguments).path();
         return api.get(path + "/history", withLimit(arguments))
                 .set("restore_points", api.get(path + "/restore-points").path("items"));
     }
 
     private ObjectNode slowQueries(JsonNode arguments) {
-        return api.get(Database.in(arguments).path() + "/queries", withLimit(arguments));
+        return api.get(NamedDatabase.in(arguments).path() + "/queries", withLimit(arguments));
     }
 }

@@ -15,9 +15,9 @@ import java.util.function.Function;
  */
 record Tool(
         String name,
-        Access needs,
+        AgentAccess needs,
         String description,
-        List<Parameter> parameters,
+        List<ToolParameter> parameters,
         Function<JsonNode, ObjectNode> action) {
 
     static final String ERROR = "error";
@@ -26,8 +26,8 @@ record Tool(
         Map<String, Object> properties = new LinkedHashMap<>();
         parameters.forEach(parameter -> properties.put(parameter.name(), parameter.schema()));
         List<String> required = parameters.stream()
-                .filter(Parameter::isRequired)
-                .map(Parameter::name)
+                .filter(ToolParameter::isRequired)
+                .map(ToolParameter::name)
                 .toList();
         return Map.of("type", "object", "properties", properties, "required", required, "additionalProperties", false);
     }

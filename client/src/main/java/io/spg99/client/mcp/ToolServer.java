@@ -31,7 +31,7 @@ public final class ToolServer {
     private ToolServer() {}
 
     /** Blocks until the input ends. */
-    public static void serve(ApiCalls calls, Access access, InputStream in, PrintStream out) throws IOException {
+    public static void serve(ApiCalls calls, AgentAccess access, InputStream in, PrintStream out) throws IOException {
         // The client has no logger, and SLF4J would warn of that at each start.
         System.setProperty("slf4j.internal.verbosity", "ERROR");
         McpJsonMapper mapper =
@@ -60,8 +60,8 @@ public final class ToolServer {
         }
     }
 
-    private static List<AsyncToolSpecification> tools(JsonApi api, Access access, Scheduler threads) {
-        Scripts scripts = new Scripts(api);
+    private static List<AsyncToolSpecification> tools(JsonApi api, AgentAccess access, Scheduler threads) {
+        AgentScripts scripts = new AgentScripts(api);
         return Stream.concat(
                         new ReadTools(api, scripts).all().stream(), new WriteTools(api, scripts, access).all().stream())
                 .filter(tool -> access.includes(tool.needs()))
@@ -76,7 +76,7 @@ public final class ToolServer {
         return McpSchema.Tool.builder(tool.name(), tool.inputSchema())
                 .description(tool.description())
                 .annotations(McpSchema.ToolAnnotations.builder()
-                        .readOnlyHint(tool.needs() == Access.READ_ONLY)
+                        .readOnlyHint(tool.needs() == AgentAccess.READ_ONLY)
                         .openWorldHint(false)
                         .build())
                 .build();

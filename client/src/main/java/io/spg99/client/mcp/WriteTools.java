@@ -7,78 +7,78 @@ import java.util.List;
 /** The tools that create or change something. */
 final class WriteTools {
 
-    private static final Parameter TRANSACTION = Parameter.flag(
+    private static final ToolParameter TRANSACTION = ToolParameter.flag(
             "transaction", "Run all statements in one transaction. Default: true. CONCURRENTLY and VACUUM need false.");
 
-    private static final Parameter BRANCH = Parameter.text(
+    private static final ToolParameter BRANCH = ToolParameter.text(
                     "branch", "TENANT/BRANCH, as the answer that created it says.")
             .required();
 
-    private final Access access;
-    private final Scripts scripts;
-    private final Branches branches;
-    private final Migrations migrations;
+    private final AgentAccess access;
+    private final AgentScripts scripts;
+    private final AgentBranches branches;
+    private final MigrationTrials migrations;
 
-    WriteTools(JsonApi api, Scripts scripts, Access access) {
+    WriteTools(JsonApi api, AgentScripts scripts, AgentAccess access) {
         this.access = access;
         this.scripts = scripts;
-        this.branches = new Branches(api);
-        this.migrations = new Migrations(api, scripts, branches);
+        this.branches = new AgentBranches(api);
+        this.migrations = new MigrationTrials(api, scripts, branches);
     }
 
     List<Tool> all() {
         return List.of(
                 new Tool(
                         "create_branch",
-                        Access.BRANCHES,
+                        AgentAccess.BRANCHES,
                         "Create a writable copy of a database, as it is now or was earlier. It takes seconds at any size.",
                         List.of(
-                                Database.PARAMETER,
-                                Parameter.text("name", "The name of the branch.")
+                                NamedDatabase.PARAMETER,
+                                ToolParameter.text("name", "The name of the branch.")
                                         .required(),
-                                Parameter.moment("at", "The moment to copy"),
-                                Parameter.flag("schema_only", "Copy the schema without rows."),
-                                Parameter.text(
+                                ToolParameter.moment("at", "The moment to copy"),
+                                ToolParameter.flag("schema_only", "Copy the schema without rows."),
+                                ToolParameter.text(
                                         "expires_at",
                                         "When it is deleted: a time with its zone, or a duration. Default: 24h.")),
                         this::createBranch),
                 new Tool(
                         "delete_branch",
-                        Access.BRANCHES,
+                        AgentAccess.BRANCHES,
                         "Delete a branch that create_branch or try_migration has created here.",
                         List.of(BRANCH),
                         this::deleteBranch),
                 new Tool(
                         "write_sql",
-                        Access.BRANCHES,
+                        AgentAccess.BRANCHES,
                         "Run SQL that changes data. " + access.instructions(),
-                        List.of(Database.PARAMETER, Scripts.SQL, TRANSACTION),
+                        List.of(NamedDatabase.PARAMETER, AgentScripts.SQL, TRANSACTION),
                         this::writeSql),
                 new Tool(
                         "try_migration",
-                        Access.BRANCHES,
+                        AgentAccess.BRANCHES,
                         "Run a migration on a new branch, and show the schema diff. The database itself does not change.",
-                        List.of(Database.PARAMETER, Scripts.SQL, TRANSACTION),
+                        List.of(NamedDatabase.PARAMETER, AgentScripts.SQL, TRANSACTION),
                         this::tryMigration),
                 new Tool(
                         "apply_migration",
-                        Access.WRITES,
+                        AgentAccess.WRITES,
                         "Set a restore point, run the SQL of try_migration on the database itself, and delete the branch.",
                         List.of(BRANCH),
                         arguments -> migrations.apply(branch(arguments))),
                 new Tool(
                         "create_restore_point",
-                        Access.WRITES,
+                        AgentAccess.WRITES,
                         "Name the current state of a database, so that the user can return to it for seven days.",
                         List.of(
-                                Database.PARAMETER,
-                                Parameter.text("name", "Such as before_cleanup.")
+                                NamedDatabase.PARAMETER,
+                                ToolParameter.text("name", "Such as before_cleanup.")
                                         .required()),
                         this::createRestorePoint));
     }
 
-    private static Database branch(JsonNode arguments) {
-        return Database.parse(arguments.path(BRANCH.name()).asText());
+    private static NamedDatabase branch(JsonNode arguments) {
+        return NamedDatabase.parse(arguments.path(BRANCH.name()).asText());
     }
 
     private static boolean inTransaction(JsonNode arguments) {
@@ -86,19 +86,19 @@ final class WriteTools {
     }
 
     private ObjectNode createBranch(JsonNode arguments) {
-        Database parent = Database.in(arguments);
+        NamedDatabase parent = NamedDatabase.in(arguments);
         return branches.create(parent, parent.sibling(arguments.path("name").asText()), arguments);
     }
 
     private ObjectNode deleteBranch(JsonNode arguments) {
-        Database branch = branch(arguments);
+        NamedDatabase branch = branch(arguments);
         migrations.forget(branch);
         return JsonApi.object().put("deleted", branch.toString()).setAll(branches.delete(branch));
     }
 
     private ObjectNode writeSql(JsonNode arguments) {
-        Database database = Database.in(arguments);
-        if (!access.includes(Access.WRITES)) {
+        NamedDatabase database = NamedDatabase.in(arguments);
+        if (!access.includes(AgentAccess.WRITES)) {
             branches.requireOwn(database, "call create_branch, or ask the user to restart it with --allow-writes");
         }
         return scripts.write(database, arguments.path("sql").asText(), inTransaction(arguments));
@@ -106,11 +106,11 @@ final class WriteTools {
 
     private ObjectNode tryMigration(JsonNode arguments) {
         return migrations.tryOnBranch(
-                Database.in(arguments), arguments.path("sql").asText(), inTransaction(arguments));
+                NamedDatabase.in(arguments), arguments.path("sql").asText(), inTransaction(arguments));
     }
 
     private ObjectNode createRestorePoint(JsonNode arguments) {
         return migrations.createRestorePoint(
-                Database.in(arguments), arguments.path("name").asText());
+                NamedDatabase.in(arguments), arguments.path("name").asText());
     }
 }

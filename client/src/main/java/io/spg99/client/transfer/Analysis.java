@@ -1,5 +1,9 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.BackgroundWork;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -19,20 +23,21 @@ public final class Analysis {
 
     private Analysis() {}
 
-    static RowCounts run(Target target, ImportOptions options, Checksum method, Progress progress) {
+    static RowCounts run(TransferTarget target, ImportOptions options, Checksum method, Progress progress) {
         Queue<RowCounts.Part> parts = new ConcurrentLinkedQueue<>();
         Queue<Task> tasks = new ConcurrentLinkedQueue<>();
         AtomicLong counted = new AtomicLong();
-        List<Background<Boolean>> helpers = new ArrayList<>();
+        List<BackgroundWork<Boolean>> helpers = new ArrayList<>();
         try (Connection connection = target.connect()) {
             // ANALYZE of a partitioned table includes its partitions.
-            String analyzed = """
+            String analyzed =
+                    """
             SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             WHERE c.relkind IN ('r', 'p', 'm') AND NOT c.relispartition AND %s AND %s
             ORDER BY c.relpages DESC
-            """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"));
-            for (String table : Sql.strings(connection, analyzed)) {
-                tasks.add(own -> Sql.execute(own, "ANALYZE " + table));
+            """.formatted(options.copiedSchema(), SmallQueries.outsideExtensions("pg_class", "c.oid"));
+            for (String table : SmallQueries.strings(connection, analyzed)) {
+                tasks.add(own -> SmallQueries.execute(own, "ANALYZE " + table));
             }
             List<Table> tables = Table.all(connection, options);
             for (Table table : tables) {
@@ -45,10 +50,10 @@ public final class Analysis {
             long total = tables.stream().mapToLong(Table::bytes).sum();
             progress.step("Analyzing and comparing", total, counted::get).during(() -> {
                 for (int i = 1; i < options.jobs(); i++) {
-                    helpers.add(new Background<>(DOING, () -> help(target, tasks)));
+                    helpers.add(new BackgroundWork<>(DOING, () -> help(target, tasks)));
                 }
                 work(connection, tasks);
-                helpers.forEach(Background::join);
+                helpers.forEach(BackgroundWork::join);
             });
             return RowCounts.sumOf(parts, method);
         } catch (SQLException e) {
@@ -58,7 +63,7 @@ public final class Analysis {
         }
     }
 
-    private static boolean help(Target target, Queue<Task> tasks) throws SQLException {
+    private static boolean help(TransferTarget target, Queue<Task> tasks) throws SQLException {
         try (Connection connection = target.connect()) {
             work(connection, tasks);
             return true;

@@ -1,6 +1,8 @@
 package io.spg99.client.transfer;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -30,7 +32,7 @@ public enum Checksum {
 
     /** Returns the fastest method that gives the same sums at this source and in its copy. */
     public static Checksum forSource(Connection source) throws SQLException {
-        return Set.of("UTF8", "SQL_ASCII").contains(Sql.text(source, "SHOW server_encoding"))
+        return Set.of("UTF8", "SQL_ASCII").contains(SmallQueries.text(source, "SHOW server_encoding"))
                 ? OF_BYTES
                 : OF_CHARACTERS;
     }
@@ -41,7 +43,8 @@ public enum Checksum {
             return "0";
         }
         String row =
-                Sql.list(connection, COLUMNS, found -> Map.entry(found.getString(1), found.getString(2)), table)
+                SmallQueries.list(
+                                connection, COLUMNS, found -> Map.entry(found.getString(1), found.getString(2)), table)
                         .stream()
                         .sorted(Map.Entry.comparingByKey())
                         .map(column -> value(Quoting.identifier(column.getKey()), column.getValue()))

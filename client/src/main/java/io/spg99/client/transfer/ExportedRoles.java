@@ -1,9 +1,9 @@
 package io.spg99.client.transfer;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.client.transfer.dump.Item;
+import io.spg99.client.transfer.dump.DumpStatement;
+import io.spg99.client.transfer.dump.ScriptItem;
 import io.spg99.client.transfer.dump.ScriptReader;
-import io.spg99.client.transfer.dump.Statement;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ public final class ExportedRoles {
     private static final String HEADER = "-- The roles of this database, from spg99 db export:\n";
 
     private final List<Role> roles = new ArrayList<>();
-    private final List<Membership> memberships = new ArrayList<>();
+    private final List<RoleMembership> memberships = new ArrayList<>();
 
     private ExportedRoles() {}
 
@@ -38,7 +38,7 @@ public final class ExportedRoles {
         if (statements.isEmpty()) {
             return "";
         }
-        for (Membership membership : Membership.all(database)) {
+        for (RoleMembership membership : RoleMembership.all(database)) {
             if (membership.member().equals(owner)) {
                 if (membership.inherit()) {
                     statements.add("GRANT " + Quoting.identifier(membership.role()) + " TO CURRENT_USER");
@@ -66,21 +66,21 @@ public final class ExportedRoles {
         ExportedRoles found = new ExportedRoles();
         ScriptReader script = new ScriptReader(
                 new ByteArrayInputStream(comment.substring(header).getBytes(StandardCharsets.UTF_8)));
-        for (Optional<Item> item = script.next(); item.isPresent(); item = script.next()) {
-            if (item.get() instanceof Statement statement) {
+        for (Optional<ScriptItem> item = script.next(); item.isPresent(); item = script.next()) {
+            if (item.get() instanceof DumpStatement statement) {
                 found.add(statement);
             }
         }
         return Optional.of(found);
     }
 
-    private void add(Statement statement) {
+    private void add(DumpStatement statement) {
         if (statement.startsWith("CREATE ROLE")) {
             roles.add(Role.parse(statement));
         } else if (statement.has(2, "TO CURRENT_USER")) {
-            memberships.add(new Membership(statement.value(1), Roles.OWNER, false, true, true));
+            memberships.add(new RoleMembership(statement.value(1), Roles.OWNER, false, true, true));
         } else if (statement.startsWith("GRANT")) {
-            memberships.add(new Membership(
+            memberships.add(new RoleMembership(
                     statement.value(1),
                     statement.value(3),
                     statement.contains("ADMIN true"),

@@ -1,6 +1,8 @@
 package io.spg99.client.transfer;
 
-import io.spg99.client.transfer.StoredSettings.Setting;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.transfer.SourceSettings.Setting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -51,7 +53,7 @@ public final class FunctionPaths {
 
     /** The session's own path must be empty or {@code pg_catalog}. */
     public static List<Loan> needed(Connection target) throws SQLException {
-        List<String> functions = Sql.strings(target, RELYING);
+        List<String> functions = SmallQueries.strings(target, RELYING);
         String path = functions.isEmpty() ? "" : path(target, ", " + MARK);
         return functions.stream()
                 .map(function -> new Loan(set(function, path), reset(function)))
@@ -61,7 +63,7 @@ public final class FunctionPaths {
     /** Call it again when there are more functions, or more objects that they can name. */
     public static void lend(Connection target) throws SQLException {
         for (Loan loan : needed(target)) {
-            Sql.execute(target, loan.give());
+            SmallQueries.execute(target, loan.give());
         }
     }
 
@@ -71,21 +73,21 @@ public final class FunctionPaths {
         List<String> keeping = new ArrayList<>();
         String path = path(target, "");
         for (Map.Entry<String, Boolean> function :
-                Sql.list(target, LENT, row -> Map.entry(row.getString(1), row.getBoolean(2)))) {
+                SmallQueries.list(target, LENT, row -> Map.entry(row.getString(1), row.getBoolean(2)))) {
             statements.add(function.getValue() ? set(function.getKey(), path) : reset(function.getKey()));
             if (function.getValue()) {
                 keeping.add(function.getKey());
             }
         }
-        Sql.inTransaction(target, statements);
+        SmallQueries.inTransaction(target, statements);
         if (!keeping.isEmpty()) {
             progress.say("These functions have got the database's search_path as their own, because PostgreSQL now"
-                    + " runs them for indexes and materialized views without it: " + Finding.some(keeping) + ".");
+                    + " runs them for indexes and materialized views without it: " + ImportFinding.some(keeping) + ".");
         }
     }
 
     private static String path(Connection target, String suffix) throws SQLException {
-        String path = StoredSettings.ofOwner(target, "search_path").orElse(StoredSettings.DEFAULT_PATH);
+        String path = SourceSettings.ofOwner(target, "search_path").orElse(SourceSettings.DEFAULT_PATH);
         return new Setting(Optional.empty(), "search_path", path + suffix).sqlValue();
     }
 

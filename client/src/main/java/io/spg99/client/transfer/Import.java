@@ -1,5 +1,7 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.settings.SortOrder;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,27 +23,27 @@ public final class Import {
     /**
      * Changes nothing. Returns the most serious findings first. Without a locale, the database gets that of the source.
      */
-    public static List<Finding> check(Source source, Optional<String> locale, int major) {
+    public static List<ImportFinding> check(TransferSource source, Optional<String> locale, int major) {
         return sorted(
                 source.check(TargetFacts.assumed(locale.or(source::locale).orElse(SortOrder.CODE_POINTS), major)));
     }
 
     /** Returns a blocker if an import must not create a database of the platform's name. */
-    public static List<Finding> checkName(Platform platform) {
+    public static List<ImportFinding> checkName(ImportPlatform platform) {
         try {
-            platform.find().ifPresent(existing -> Target.requireReplaceable(platform, existing));
+            platform.find().ifPresent(existing -> TransferTarget.requireReplaceable(platform, existing));
             return List.of();
         } catch (TransferFailure e) {
-            return List.of(new Finding(Finding.Severity.BLOCKER, "name", e.getMessage() + ".", ""));
+            return List.of(new ImportFinding(ImportFinding.Severity.BLOCKER, "name", e.getMessage() + ".", ""));
         }
     }
 
     /** Creates the database, fills it, and opens it to applications. */
-    public static Result run(Source source, Platform platform, ImportOptions options, Progress progress) {
+    public static Result run(TransferSource source, ImportPlatform platform, ImportOptions options, Progress progress) {
         requirePossible(source, platform, progress);
         source.prepare(progress);
-        try (Target target =
-                Target.create(platform, source.description(), source.locale(), source.version(), progress)) {
+        try (TransferTarget target =
+                TransferTarget.create(platform, source.description(), source.locale(), source.version(), progress)) {
             try {
                 Result result = copy(source, target, options, progress);
                 source.finish(target);
@@ -58,16 +60,16 @@ public final class Import {
     }
 
     /** Fails if the name is taken or the source has a blocker. It changes nothing. */
-    public static void requirePossible(Source source, Platform platform, Progress progress) {
-        platform.find().ifPresent(existing -> Target.requireReplaceable(platform, existing));
-        List<Finding> findings = check(source, Optional.empty(), platform.versionFor(source.version()));
-        if (findings.stream().anyMatch(Finding::blocks)) {
+    public static void requirePossible(TransferSource source, ImportPlatform platform, Progress progress) {
+        platform.find().ifPresent(existing -> TransferTarget.requireReplaceable(platform, existing));
+        List<ImportFinding> findings = check(source, Optional.empty(), platform.versionFor(source.version()));
+        if (findings.stream().anyMatch(ImportFinding::blocks)) {
             show(findings, progress);
         }
     }
 
     /** Fills the target from a prepared source, analyzes it, and compares the contents. The mark stays. */
-    public static Result copy(Source source, Target target, ImportOptions options, Progress progress) {
+    public static Result copy(TransferSource source, TransferTarget target, ImportOptions options, Progress progress) {
         try (Connection connection = target.connect()) {
             show(sorted(source.check(TargetFacts.of(connection))), progress);
         } catch (SQLException e) {
@@ -88,24 +90,27 @@ public final class Import {
     private static void requireEqual(RowCounts expected, RowCounts actual) {
         List<String> differences = expected.differences(actual);
         if (!differences.isEmpty()) {
-            throw new TransferFailure("the row counts differ: " + Finding.some(differences));
+            throw new TransferFailure("the row counts differ: " + ImportFinding.some(differences));
         }
         List<String> changed = expected.otherValues(actual);
         if (!changed.isEmpty()) {
             throw new TransferFailure(("the row counts are equal, but the values differ from the source's in %s. A"
                             + " generated column may have another result here. '--verify counts' accepts that")
-                    .formatted(Finding.some(changed)));
+                    .formatted(ImportFinding.some(changed)));
         }
     }
 
-    private static List<Finding> sorted(List<Finding> findings) {
-        return findings.stream().sorted(Comparator.comparing(Finding::severity)).toList();
+    private static List<ImportFinding> sorted(List<ImportFinding> findings) {
+        return findings.stream()
+                .sorted(Comparator.comparing(ImportFinding::severity))
+                .toList();
     }
 
     /** @throws TransferFailure if a finding is a blocker */
-    private static void show(List<Finding> findings, Progress progress) {
+    private static void show(List<ImportFinding> findings, Progress progress) {
         findings.forEach(finding -> progress.say(finding.line()));
-        Optional<Finding> blocker = findings.stream().filter(Finding::blocks).findFirst();
+        Optional<ImportFinding> blocker =
+                findings.stream().filter(ImportFinding::blocks).findFirst();
         if (blocker.isPresent()) {
             throw new TransferFailure("nothing was copied. %s %s"
                     .formatted(blocker.get().message(), blocker.get().advice())

@@ -23,7 +23,7 @@ public record ImportOptions(
     }
 
     /** Turns the blockers that the user has accepted into warnings. */
-    public List<Finding> judge(List<Finding> findings) {
+    public List<ImportFinding> judge(List<ImportFinding> findings) {
         return findings.stream().map(finding -> finding.judged(accepted)).toList();
     }
 

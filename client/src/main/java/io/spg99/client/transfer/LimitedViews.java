@@ -1,5 +1,8 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.postgres.ClientPrograms;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -15,12 +18,12 @@ import java.util.function.Supplier;
  */
 public record LimitedViews(List<String> names, Map<String, Contents> contents) {
 
-    static final LimitedViews NONE = new LimitedViews(List.of(), Map.of());
+    public static final LimitedViews NONE = new LimitedViews(List.of(), Map.of());
 
     /** A query that sums the rows up, and its result at the source. */
     public record Contents(String query, List<String> sum) {}
 
-    static LimitedViews of(Connection source, ImportOptions options) throws SQLException {
+    public static LimitedViews of(Connection source, ImportOptions options) throws SQLException {
         String limited = MaterializedView.OWNER_IS_LIMITED;
         Map<String, Contents> contents = new HashMap<>();
         for (String name : MaterializedView.filled(source, options, limited + " AND " + MaterializedView.READABLE)) {
@@ -31,7 +34,7 @@ public record LimitedViews(List<String> names, Map<String, Contents> contents) {
     }
 
     /** A dump has no rows of its views, so each of them is refreshed under its policies. */
-    public static LimitedViews ofDumpIn(Target target, ImportOptions options) {
+    public static LimitedViews ofDumpIn(TransferTarget target, ImportOptions options) {
         try (Connection connection = target.connect()) {
             return new LimitedViews(
                     MaterializedView.filled(connection, options, MaterializedView.OWNER_IS_LIMITED), Map.of());
@@ -41,7 +44,7 @@ public record LimitedViews(List<String> names, Map<String, Contents> contents) {
     }
 
     /** Refreshes those under their policies that differ from the source's. The owner must have its final rights. */
-    public void hideRows(Target target, Supplier<ClientPrograms> programs) {
+    public void hideRows(TransferTarget target, Supplier<ClientPrograms> programs) {
         if (names.isEmpty()) {
             return;
         }
@@ -58,7 +61,7 @@ public record LimitedViews(List<String> names, Map<String, Contents> contents) {
 
     private boolean isLikeSource(Connection target, MaterializedView view) throws SQLException {
         Contents atSource = contents.get(view.name());
-        Sql.execute(target, "SET ROLE " + view.owner());
+        SmallQueries.execute(target, "SET ROLE " + view.owner());
         return atSource != null && atSource.sum().equals(sum(target, view.name(), atSource.query()));
     }
 

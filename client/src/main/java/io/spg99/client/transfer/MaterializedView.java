@@ -1,5 +1,8 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.postgres.ClientPrograms;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -33,7 +36,7 @@ public record MaterializedView(String name, String owner, boolean isFilled) {
 
     /** Returns each view after all that it reads. */
     public static List<MaterializedView> inOrder(Connection target) throws SQLException {
-        return Sql.list(
+        return SmallQueries.list(
                 target, IN_ORDER, row -> new MaterializedView(row.getString(1), row.getString(2), row.getBoolean(3)));
     }
 

@@ -1,8 +1,9 @@
 package io.spg99.client.transfer;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
+import io.spg99.client.postgres.Endpoint;
 import java.util.Collection;
 import java.util.List;
 
@@ -13,15 +14,15 @@ import java.util.List;
  * @param isWrittenAsInC whether the source's text is that of C, as it is under en_US
  * @param hasCents whether it has two decimal places, as C has
  */
-record Money(String locale, boolean isWrittenAsInC, boolean hasCents) {
+public record Money(String locale, boolean isWrittenAsInC, boolean hasCents) {
 
-    static final Money IN_C = new Money("C", true, true);
+    public static final Money IN_C = new Money("C", true, true);
 
     private static final String ADVICE =
             "Install the locale on the platform's machines, or change these columns to numeric at the source.";
 
     /** Returns the endpoint through which a dump is made or loaded. A pooler may refuse options that are not needed. */
-    Endpoint forDump(Endpoint endpoint) {
+    public Endpoint forDump(Endpoint endpoint) {
         return isWrittenAsInC
                 ? endpoint
                 : endpoint.with(
@@ -29,7 +30,7 @@ record Money(String locale, boolean isWrittenAsInC, boolean hasCents) {
     }
 
     /** @param followed a subscription gets the source's own text, whatever its connection string says */
-    List<Finding> findings(Collection<String> columns, TargetFacts target, boolean followed) {
+    public List<ImportFinding> findings(Collection<String> columns, TargetFacts target, boolean followed) {
         if (isWrittenAsInC || target.hasLocale(locale)) {
             return List.of();
         }
@@ -38,10 +39,10 @@ record Money(String locale, boolean isWrittenAsInC, boolean hasCents) {
             String message = lacks + locale + (target.isKnown() ? ", so" : ", the import stops, because")
                     + " these money columns keep their values, but are written and read like $1,234.50";
             return target.isKnown()
-                    ? Finding.about(columns, Difference.FORMATS, "setting", message, ADVICE)
-                    : Finding.about(columns, WARNING, "setting", message, ADVICE);
+                    ? ImportFinding.about(columns, Difference.FORMATS, "setting", message, ADVICE)
+                    : ImportFinding.about(columns, WARNING, "setting", message, ADVICE);
         }
-        return Finding.about(
+        return ImportFinding.about(
                 columns,
                 target.isKnown() ? BLOCKER : WARNING,
                 "setting",

@@ -1,6 +1,8 @@
 package io.spg99.client.transfer;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.settings.OwnerRights;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -29,7 +31,7 @@ public record OwnerInheritance(Set<String> withheld, Set<String> predefined) {
     /** Returns the statements that bring it about in this database. */
     public List<String> statements(Connection target) throws SQLException {
         List<String> statements = new ArrayList<>();
-        for (String role : Sql.strings(target, ADMINISTERED)) {
+        for (String role : SmallQueries.strings(target, ADMINISTERED)) {
             if (withheld.contains(role)) {
                 statements.add(grant(role, false));
             }
@@ -38,9 +40,9 @@ public record OwnerInheritance(Set<String> withheld, Set<String> predefined) {
         return statements;
     }
 
-    public void apply(Target target) {
+    public void apply(TransferTarget target) {
         try (Connection connection = target.connect()) {
-            Sql.inTransaction(connection, statements(connection));
+            SmallQueries.inTransaction(connection, statements(connection));
         } catch (SQLException e) {
             throw TransferFailure.of("cannot give the owner the memberships of the source's owner", e);
         }

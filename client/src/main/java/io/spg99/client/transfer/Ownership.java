@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashSet;
@@ -73,11 +74,12 @@ record Ownership(String owner, Set<String> separate, Set<String> definers) {
             database AS (SELECT datdba FROM pg_database WHERE datname = current_database())
             """.formatted(
                         options.copiedSchema(),
-                        Sql.outsideExtensions("pg_class", "c.oid"),
-                        Sql.outsideExtensions("pg_proc", "p.oid"));
+                        SmallQueries.outsideExtensions("pg_class", "c.oid"),
+                        SmallQueries.outsideExtensions("pg_proc", "p.oid"));
         return new Ownership(
-                Sql.text(source, OWNER),
-                new HashSet<>(Sql.strings(source, objects + SEPARATE)),
-                new HashSet<>(Sql.strings(source, objects + "SELECT DISTINCT pg_get_userbyid(owner) FROM definer")));
+                SmallQueries.text(source, OWNER),
+                new HashSet<>(SmallQueries.strings(source, objects + SEPARATE)),
+                new HashSet<>(
+                        SmallQueries.strings(source, objects + "SELECT DISTINCT pg_get_userbyid(owner) FROM definer")));
     }
 }

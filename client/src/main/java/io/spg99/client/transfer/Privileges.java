@@ -1,7 +1,10 @@
 package io.spg99.client.transfer;
 
-import io.spg99.gateway.wire.SqlSplitter;
-import io.spg99.gateway.wire.SqlText;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.pgwire.SqlSplitter;
+import io.spg99.pgwire.SqlText;
 import io.spg99.settings.Plural;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -92,9 +95,9 @@ public final class Privileges {
         if (statement.startsWith("SET client_encoding = ")) {
             charset = charset(statement.replaceAll(".*'(.*)'", "$1"));
         } else if (statement.startsWith(AUTHORIZATION)) {
-            Sql.execute(connection, "SET ROLE " + statement.substring(AUTHORIZATION.length()));
+            SmallQueries.execute(connection, "SET ROLE " + statement.substring(AUTHORIZATION.length()));
         } else if (statement.equals("RESET SESSION AUTHORIZATION")) {
-            Sql.execute(connection, "RESET ROLE");
+            SmallQueries.execute(connection, "RESET ROLE");
         } else if (Stream.of("GRANT ", "REVOKE ", "ALTER DEFAULT PRIVILEGES ").anyMatch(statement::startsWith)) {
             grant(statement);
         }

@@ -1,5 +1,11 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.ClientPrograms;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.postgres.WorkDirectory;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -68,7 +74,7 @@ public final class Restore {
     }
 
     /** @param money of the source, from which the archive was made with {@link Money#forDump} */
-    Restore(ClientPrograms programs, Path archive, ImportOptions options, Money money) {
+    public Restore(ClientPrograms programs, Path archive, ImportOptions options, Money money) {
         this.money = money;
         this.programs = programs;
         this.archive = archive.toAbsolutePath();
@@ -80,9 +86,9 @@ public final class Restore {
      *
      * @param expectedBytes an estimate of the size of the tables and indexes, or 0
      */
-    public void run(Target target, Roles roles, long expectedBytes, Progress progress) {
+    public void run(TransferTarget target, Roles roles, long expectedBytes, Progress progress) {
         try (WorkDirectory lists = WorkDirectory.create(programs.environment());
-                Backlog backlog = new Backlog(target, progress);
+                LoadBacklog backlog = new LoadBacklog(target, progress);
                 Connection connection = target.connect()) {
             Set<Pass> passes = writeLists(lists.path());
             String objects = use(lists.path(), Pass.OBJECTS);
@@ -94,12 +100,12 @@ public final class Restore {
                     restore(loading, backlog, list, "--section=pre-data");
                     FunctionPaths.lend(connection);
                 }
-                for (String statement : Sql.strings(connection, UNLOGGED)) {
-                    Sql.execute(connection, statement);
+                for (String statement : SmallQueries.strings(connection, UNLOGGED)) {
+                    SmallQueries.execute(connection, statement);
                 }
             });
             long empty = size(connection);
-            try (Gauge loaded = new Gauge(target::connect, own -> size(own) - empty)) {
+            try (ProgressGauge loaded = new ProgressGauge(target::connect, own -> size(own) - empty)) {
                 progress.step("Loading rows and building indexes", expectedBytes, loaded)
                         .during(() -> restore(
                                 loading,
@@ -140,7 +146,7 @@ public final class Restore {
     /** Lets the owner read all rows while {@code refresh} fills the materialized views. */
     public static <E extends Exception> void withoutForcedPolicies(Connection connection, Progress.Work<E> refresh)
             throws SQLException, E {
-        List<String> forced = Sql.strings(connection, FORCED);
+        List<String> forced = SmallQueries.strings(connection, FORCED);
         force(connection, forced, "NO FORCE");
         refresh.run();
         force(connection, forced, "FORCE");
@@ -149,7 +155,7 @@ public final class Restore {
     private static void force(Connection connection, List<String> tables, String action) throws SQLException {
         for (String table : tables) {
             // The setting keeps the database's event triggers from firing.
-            Sql.execute(
+            SmallQueries.execute(
                     connection,
                     "SET session_replication_role = replica; ALTER TABLE ONLY %s %s ROW LEVEL SECURITY"
                             .formatted(table, action));
@@ -157,14 +163,14 @@ public final class Restore {
     }
 
     private static long size(Connection connection) throws SQLException {
-        return Sql.number(connection, "SELECT pg_database_size(current_database())");
+        return SmallQueries.number(connection, "SELECT pg_database_size(current_database())");
     }
 
     private static String use(Path directory, Pass pass) {
         return "--use-list=" + directory.resolve(pass.name());
     }
 
-    private void restore(Endpoint target, Backlog backlog, String... selection) {
+    private void restore(Endpoint target, LoadBacklog backlog, String... selection) {
         List<String> arguments = new ArrayList<>(List.of(selection));
         arguments.addAll(List.of("--exit-on-error", "--no-tablespaces", archive.toString()));
         programs.restore(target, arguments, backlog);

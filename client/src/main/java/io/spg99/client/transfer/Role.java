@@ -1,7 +1,8 @@
 package io.spg99.client.transfer;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ record Role(
 
     static List<Role> all(Connection source) throws SQLException {
         // Managed services hide pg_authid even from their administrators.
-        boolean passwords = Sql.number(source, "SELECT has_table_privilege('pg_authid', 'SELECT')::int") == 1;
+        boolean passwords = SmallQueries.number(source, "SELECT has_table_privilege('pg_authid', 'SELECT')::int") == 1;
         String query =
                 """
                 SELECT rolname, rolsuper OR oid = (SELECT datdba FROM pg_database WHERE datname = current_database()),
@@ -59,7 +60,7 @@ record Role(
                     rolvaliduntil::text, %s, shobj_description(oid, 'pg_authid'), rolcreatedb, rolbypassrls
                 FROM %s ORDER BY rolname
                 """.formatted(passwords ? "coalesce(rolpassword, '')" : "NULL", passwords ? "pg_authid" : "pg_roles");
-        return Sql.list(
+        return SmallQueries.list(
                 source,
                 query,
                 row -> new Role(
@@ -80,7 +81,7 @@ record Role(
     }
 
     /** Reads the first statement of {@link #creation}, which must have no password. */
-    static Role parse(Statement create) {
+    static Role parse(DumpStatement create) {
         int limit = create.indexOf("CONNECTION LIMIT") + 2;
         int until = create.indexOf("VALID UNTIL");
         List<String> options = IntStream.range(3, create.tokens().size())

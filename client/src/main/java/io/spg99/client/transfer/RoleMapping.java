@@ -1,6 +1,7 @@
 package io.spg99.client.transfer;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -38,21 +39,21 @@ record RoleMapping(Connection connection, String owner) {
     /** Returns the roles that could not be dropped. */
     List<String> replace(List<String> roles) throws SQLException {
         // A plain dump has created its event triggers by now.
-        Sql.execute(connection, "SET session_replication_role = replica");
-        List<String> existing =
-                Sql.strings(connection, "SELECT rolname FROM pg_roles WHERE rolname = ANY (?) ORDER BY 1", roles);
+        SmallQueries.execute(connection, "SET session_replication_role = replica");
+        List<String> existing = SmallQueries.strings(
+                connection, "SELECT rolname FROM pg_roles WHERE rolname = ANY (?) ORDER BY 1", roles);
         for (String role : existing) {
-            Sql.execute(
+            SmallQueries.execute(
                     connection,
                     "REASSIGN OWNED BY %s TO %s".formatted(Quoting.identifier(role), Quoting.identifier(owner)));
-            for (String statement : Sql.strings(connection, DEFAULT_PRIVILEGES, role)) {
-                Sql.execute(connection, statement);
+            for (String statement : SmallQueries.strings(connection, DEFAULT_PRIVILEGES, role)) {
+                SmallQueries.execute(connection, statement);
             }
         }
         List<String> staying = new ArrayList<>();
         for (String role : existing) {
             try {
-                Sql.execute(connection, "DROP ROLE " + Quoting.identifier(role));
+                SmallQueries.execute(connection, "DROP ROLE " + Quoting.identifier(role));
             } catch (SQLException e) {
                 if (!STILL_NEEDED.equals(e.getSQLState())) {
                     throw e;

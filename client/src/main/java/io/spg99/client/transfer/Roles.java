@@ -1,9 +1,12 @@
 package io.spg99.client.transfer;
 
-import static io.spg99.client.transfer.Finding.Severity.NOTE;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.NOTE;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -48,13 +51,13 @@ public final class Roles {
     private static final Set<String> GRANTABLE = Set.of("pg_monitor", "pg_read_all_data", "pg_write_all_data");
 
     private final List<Role> roles;
-    private final List<Membership> memberships;
+    private final List<RoleMembership> memberships;
     private final Set<String> mapped = new TreeSet<>();
     private final Set<String> withheld = new TreeSet<>();
     private final Set<String> predefined = new TreeSet<>();
 
     /** @param separate the roles that are not mapped in any case */
-    private Roles(List<Role> all, List<Membership> granted, Set<String> separate) {
+    private Roles(List<Role> all, List<RoleMembership> granted, Set<String> separate) {
         this.roles = all.stream().filter(role -> !isReserved(role.name())).toList();
         this.memberships = new ArrayList<>(granted);
         roles.stream()
@@ -66,14 +69,14 @@ public final class Roles {
         while (changed) {
             changed = mapped.removeAll(memberships.stream()
                     .filter(membership -> isKept(membership.member()))
-                    .map(Membership::role)
+                    .map(RoleMembership::role)
                     .collect(Collectors.toSet()));
         }
     }
 
     public static Roles of(Connection source, ImportOptions options) throws SQLException {
         Ownership ownership = Ownership.of(source, options);
-        Roles roles = new Roles(Role.all(source), Membership.all(source), ownership.separate());
+        Roles roles = new Roles(Role.all(source), RoleMembership.all(source), ownership.separate());
         // The owner needs the rights of the roles whose views and functions it takes.
         Set<String> replaced = new HashSet<>(Set.of(ownership.owner()));
         ownership.definers().stream().filter(roles::isMapped).forEach(replaced::add);
@@ -94,7 +97,7 @@ public final class Roles {
     }
 
     /** Returns the roles that an export has defined, and those that it only names, such as its owner. */
-    static Roles defined(List<Role> defined, List<Membership> memberships, Collection<String> named) {
+    static Roles defined(List<Role> defined, List<RoleMembership> memberships, Collection<String> named) {
         Set<String> names = defined.stream().map(Role::name).collect(Collectors.toSet());
         List<Role> all = new ArrayList<>(defined);
         named.stream().filter(name -> !names.contains(name)).map(Role::named).forEach(all::add);
@@ -111,7 +114,7 @@ public final class Roles {
         while (changed) {
             changed = inherited.addAll(memberships.stream()
                     .filter(membership -> membership.inherit() && inherited.contains(membership.member()))
-                    .map(Membership::role)
+                    .map(RoleMembership::role)
                     .toList());
         }
         inherited.stream().filter(GRANTABLE::contains).forEach(predefined::add);
@@ -128,8 +131,8 @@ public final class Roles {
         for (String name : kept(Role::isSuperuser)) {
             if (memberships.stream()
                     .noneMatch(membership -> membership.role().equals(name) && isKept(membership.member()))) {
-                memberships.add(new Membership("pg_read_all_data", name, false, true, true));
-                memberships.add(new Membership("pg_write_all_data", name, false, true, true));
+                memberships.add(new RoleMembership("pg_read_all_data", name, false, true, true));
+                memberships.add(new RoleMembership("pg_write_all_data", name, false, true, true));
             }
         }
     }
@@ -139,7 +142,7 @@ public final class Roles {
         return ADMINISTRATORS.matcher(name).matches() && !name.startsWith("tnt_");
     }
 
-    static boolean isReserved(String name) {
+    public static boolean isReserved(String name) {
         return RESERVED.matcher(name).matches();
     }
 
@@ -156,32 +159,32 @@ public final class Roles {
         return new OwnerInheritance(withheld, predefined);
     }
 
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>(Finding.about(
+    public List<ImportFinding> findings() {
+        List<ImportFinding> findings = new ArrayList<>(ImportFinding.about(
                 mapped,
                 NOTE,
                 "role",
                 "The database's owner takes the place of these roles",
                 "What has logged in as one of them uses the new connection string."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 kept(role -> true),
                 NOTE,
                 "role",
                 "These roles are created",
                 kept(Role::login).isEmpty() ? "" : "A role logs in as ROLE.OWNER, such as reader.tnt_u8jwqbaz8e."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 kept(role -> withheld.contains(role.name())),
                 NOTE,
                 "role",
                 "The privileges and policies of these roles do not apply to the owner",
                 "It can act as one of them with SET ROLE."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 withoutPassword(),
                 WARNING,
                 "role",
                 "These roles arrive without a password, because the source has none, hides it, or stores it as MD5",
                 "Set one with ALTER ROLE ... PASSWORD. A shared role keeps its own."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 roles.stream()
                         .filter(role ->
                                 isKept(role.name()) && !role.lostAttributes().isEmpty())
@@ -192,7 +195,7 @@ public final class Roles {
                 "These roles lose attributes",
                 "A superuser keeps its objects and gets BYPASSRLS instead. Give REPLICATION back after you have turned"
                         + " logical_replication on."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 memberships.stream()
                         .filter(membership -> isKept(membership.member()) && !carries(membership))
                         .map(membership -> membership.member() + " in " + membership.role())
@@ -205,7 +208,7 @@ public final class Roles {
     }
 
     /** Returns the roles that can log in at the source, but not here. */
-    List<String> withoutPassword() {
+    public List<String> withoutPassword() {
         return kept(role -> role.login() && !role.keepsPassword());
     }
 
@@ -216,7 +219,7 @@ public final class Roles {
                 .toList();
     }
 
-    private boolean carries(Membership membership) {
+    private boolean carries(RoleMembership membership) {
         return isKept(membership.member()) && (isKept(membership.role()) || GRANTABLE.contains(membership.role()));
     }
 
@@ -231,7 +234,7 @@ public final class Roles {
     }
 
     /** Creates the roles that the target lacks. The owner inherits from each, until {@link OwnerInheritance}. */
-    public void create(Target target) {
+    public void create(TransferTarget target) {
         try (Connection connection = target.connect()) {
             write(connection, target.owner(), name -> true, false);
         } catch (SQLException e) {
@@ -246,7 +249,7 @@ public final class Roles {
 
     /** A commit that changes a login waits for the platform's catalog, so there is only one. */
     private void write(Connection target, String owner, Predicate<String> wanted, boolean replace) throws SQLException {
-        Set<String> existing = new HashSet<>(Sql.strings(target, "SELECT rolname FROM pg_roles"));
+        Set<String> existing = new HashSet<>(SmallQueries.strings(target, "SELECT rolname FROM pg_roles"));
         List<String> statements = new ArrayList<>();
         for (Role role : roles) {
             String name = Quoting.identifier(role.name());
@@ -257,7 +260,7 @@ public final class Roles {
                 statements.addAll(isMapped(role.name()) ? List.of("CREATE ROLE " + name) : role.creation());
             } else if (replace) {
                 statements.add(role.alteration());
-                statements.addAll(Sql.strings(
+                statements.addAll(SmallQueries.strings(
                         target,
                         "SELECT DISTINCT format('REVOKE %s FROM %s CASCADE', roleid::regrole, member::regrole)"
                                 + " FROM pg_auth_members WHERE member = ?::regrole",
@@ -269,18 +272,18 @@ public final class Roles {
                 .filter(membership ->
                         !List.of(membership.role(), membership.member()).contains(owner))
                 .forEach(membership -> statements.add(membership.grant()));
-        Sql.inTransaction(target, statements);
+        SmallQueries.inTransaction(target, statements);
     }
 
     /** Puts the owner in the place of the mapped roles. Call it when all objects and privileges exist. */
-    public void map(Target target, Progress progress) {
+    public void map(TransferTarget target, Progress progress) {
         List<String> replaced =
                 mapped.stream().filter(name -> !name.equals(target.owner())).toList();
         try (Connection connection = target.connect()) {
             List<String> staying = new RoleMapping(connection, target.owner()).replace(replaced);
             if (!staying.isEmpty()) {
                 progress.say("These roles stay without a login, because privileges or other objects name them: "
-                        + Finding.some(staying) + ".");
+                        + ImportFinding.some(staying) + ".");
             }
         } catch (SQLException e) {
             throw TransferFailure.of("cannot give the objects of the source's administrators to the owner", e);

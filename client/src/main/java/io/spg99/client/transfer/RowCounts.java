@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.postgres.SmallQueries;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -53,7 +54,7 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
     }
 
     static Part largeObjects(Connection connection, Checksum method) throws SQLException {
-        return Sql.list(connection, method.ofLargeObjects(), part(LARGE_OBJECTS))
+        return SmallQueries.list(connection, method.ofLargeObjects(), part(LARGE_OBJECTS))
                 .getFirst();
     }
 
@@ -63,7 +64,7 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
         return table.query(connection, query, part(table.root())).getFirst();
     }
 
-    private static Sql.Row<Part> part(String name) {
+    private static SmallQueries.Row<Part> part(String name) {
         return row -> new Part(
                 name,
                 row.getLong(1),
@@ -78,8 +79,8 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
         connection.setAutoCommit(false);
         try {
             // The database's event triggers must not see a change that is rolled back.
-            Sql.execute(connection, "SET LOCAL session_replication_role = replica");
-            Sql.execute(connection, "ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY".formatted(table.name()));
+            SmallQueries.execute(connection, "SET LOCAL session_replication_role = replica");
+            SmallQueries.execute(connection, "ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY".formatted(table.name()));
             return read(connection, table, method);
         } finally {
             connection.rollback();

@@ -1,10 +1,12 @@
 package io.spg99.client.transfer;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.NOTE;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.NOTE;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.postgres.MajorVersions;
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -12,7 +14,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Reads a source's catalogs, and finds what will not carry over. */
-final class SourceCheck {
+public final class SourceCheck {
 
     /** Objects from the first user OID on, with their schema, that the owner cannot create. */
     private static final String NEEDING_SUPERUSER = """
@@ -131,10 +133,10 @@ final class SourceCheck {
 
     private final Connection source;
     private final ImportOptions options;
-    private final List<Finding> findings = new ArrayList<>();
+    private final List<ImportFinding> findings = new ArrayList<>();
 
     /** These apply only if the new database is on 17. */
-    private final List<Finding> newerFeatures = new ArrayList<>();
+    private final List<ImportFinding> newerFeatures = new ArrayList<>();
 
     private final List<String> extensions;
     private final List<String> collations;
@@ -143,14 +145,14 @@ final class SourceCheck {
     private final List<String> rangesOfText;
     private final List<String> moneyColumns;
 
-    SourceCheck(Connection source, ImportOptions options, Roles roles) throws SQLException {
+    public SourceCheck(Connection source, ImportOptions options, Roles roles) throws SQLException {
         this.source = source;
         this.options = options;
-        extensions = Sql.strings(
+        extensions = SmallQueries.strings(
                 source, "SELECT extname FROM pg_extension WHERE extname <> ALL (?)", options.excludedExtensions());
         collations = inCopiedSchemas(COLLATIONS);
-        locale = Sql.text(source, LOCALE);
-        usesCLibrary = Sql.number(source, USES_C_LIBRARY) == 1;
+        locale = SmallQueries.text(source, LOCALE);
+        usesCLibrary = SmallQueries.number(source, USES_C_LIBRARY) == 1;
         rangesOfText = relations("c.oid IN (SELECT partrelid FROM pg_partitioned_table"
                 + " WHERE partstrat = 'r' AND 100 = ANY (partcollation))");
         moneyColumns = inCopiedSchemas(MONEY_COLUMNS);
@@ -159,37 +161,37 @@ final class SourceCheck {
         checkPolicies(roles);
         checkAccess();
         checkUserSchemas(roles);
-        findings.addAll(Findings.encoding(Sql.text(source, "SHOW server_encoding")));
-        findings.addAll(Findings.tablespaces(Sql.strings(source, TABLESPACES)));
-        findings.addAll(Findings.unlogged(relations("c.relpersistence = 'u' AND c.relkind = 'r'")));
-        findings.addAll(Findings.replication(Sql.strings(source, REPLICATION)));
+        findings.addAll(CommonFindings.encoding(SmallQueries.text(source, "SHOW server_encoding")));
+        findings.addAll(CommonFindings.tablespaces(SmallQueries.strings(source, TABLESPACES)));
+        findings.addAll(CommonFindings.unlogged(relations("c.relpersistence = 'u' AND c.relkind = 'r'")));
+        findings.addAll(CommonFindings.replication(SmallQueries.strings(source, REPLICATION)));
     }
 
-    List<Finding> findings(TargetFacts target) {
-        List<Finding> all = new ArrayList<>(target.extensions(extensions));
+    public List<ImportFinding> findings(TargetFacts target) {
+        List<ImportFinding> all = new ArrayList<>(target.extensions(extensions));
         all.addAll(target.collations(collations));
         all.addAll(target.sortOrder(locale));
         if (usesCLibrary) {
             all.addAll(target.otherLibrary(locale, rangesOfText));
         }
         all.addAll(findings);
-        if (target.major() < PostgresVersions.HAS_VIRTUAL_COLUMNS) {
+        if (target.major() < MajorVersions.HAS_VIRTUAL_COLUMNS) {
             all.addAll(newerFeatures);
         }
         return all;
     }
 
-    String locale() {
+    public String locale() {
         return locale;
     }
 
-    List<String> moneyColumns() {
+    public List<String> moneyColumns() {
         return moneyColumns;
     }
 
     /** @param query has {@code :copied} for the condition that its schema {@code n} is copied */
     private List<String> inCopiedSchemas(String query) throws SQLException {
-        return Sql.strings(source, query.replace(":copied", options.copiedSchema()));
+        return SmallQueries.strings(source, query.replace(":copied", options.copiedSchema()));
     }
 
     private List<String> relations(String condition) throws SQLException {
@@ -197,17 +199,19 @@ final class SourceCheck {
     }
 
     /** Returns the names of the copied relations {@code c} that meet a condition. */
-    static List<String> relations(Connection source, ImportOptions options, String condition) throws SQLException {
-        return Sql.strings(
-                source, """
+    public static List<String> relations(Connection source, ImportOptions options, String condition)
+            throws SQLException {
+        return SmallQueries.strings(source, """
             SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             WHERE %s AND %s AND (%s) ORDER BY 1
-            """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"), condition));
+            """.formatted(
+                        options.copiedSchema(), SmallQueries.outsideExtensions("pg_class", "c.oid"), condition));
     }
 
     /** Returns the tables such as cron.job, which pg_dump copies for an extension, at which it would fail. */
     static List<String> unreadableOfExtensions(Connection source, ImportOptions options) throws SQLException {
-        return Sql.strings(source, """
+        return SmallQueries.strings(
+                source, """
             SELECT c.oid::regclass::text
             FROM pg_extension JOIN pg_class c ON c.oid = ANY (extconfig) JOIN pg_namespace n ON n.oid = relnamespace
             WHERE extname <> ALL (?) AND %s AND %s ORDER BY 1
@@ -215,8 +219,8 @@ final class SourceCheck {
     }
 
     private void checkExclusions() throws SQLException {
-        findings.addAll(Finding.about(
-                Sql.strings(
+        findings.addAll(ImportFinding.about(
+                SmallQueries.strings(
                         source,
                         "SELECT unnest(?::text[]) EXCEPT SELECT nspname::text FROM pg_namespace"
                                 + " UNION (SELECT unnest(?::text[]) EXCEPT SELECT extname::text FROM pg_extension)",
@@ -228,8 +232,8 @@ final class SourceCheck {
                 "Check their spelling."));
         if (!options.excludedSchemas().isEmpty()
                 || !options.excludedExtensions().isEmpty()) {
-            findings.addAll(Finding.about(
-                    Sql.strings(
+            findings.addAll(ImportFinding.about(
+                    SmallQueries.strings(
                             source,
                             NEEDING_EXCLUDED.replace(":copied", options.copiedSchema()),
                             options.excludedSchemas(),
@@ -242,29 +246,30 @@ final class SourceCheck {
     }
 
     private void checkObjects() throws SQLException {
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 inCopiedSchemas(NEEDING_SUPERUSER),
                 BLOCKER,
                 "object",
                 "Only a superuser can create these objects",
                 "Drop or rewrite them at the source, or leave their schema out with --exclude-schema."));
         int major = source.getMetaData().getDatabaseMajorVersion();
-        if (major >= PostgresVersions.HAS_VIRTUAL_COLUMNS) {
-            newerFeatures.addAll(Finding.about(
+        if (major >= MajorVersions.HAS_VIRTUAL_COLUMNS) {
+            newerFeatures.addAll(ImportFinding.about(
                     inCopiedSchemas(NEWER_FEATURES),
                     BLOCKER,
                     "version",
                     "The new database would run PostgreSQL 17, which lacks what these tables use",
-                    PostgresVersions.howToImportInto(major) + " Or change them at the source."));
-            newerFeatures.addAll(Finding.about(
-                    Sql.strings(source, "SELECT defaclrole::regrole FROM pg_default_acl WHERE defaclobjtype = 'L'"),
+                    MajorVersions.howToImportInto(major) + " Or change them at the source."));
+            newerFeatures.addAll(ImportFinding.about(
+                    SmallQueries.strings(
+                            source, "SELECT defaclrole::regrole FROM pg_default_acl WHERE defaclobjtype = 'L'"),
                     BLOCKER,
                     "version",
                     "PostgreSQL 17 has no default privileges for large objects, which these roles have",
-                    PostgresVersions.howToImportInto(major) + " Or revoke them at the source."));
+                    MajorVersions.howToImportInto(major) + " Or revoke them at the source."));
         }
-        findings.addAll(Finding.about(
-                Sql.strings(
+        findings.addAll(ImportFinding.about(
+                SmallQueries.strings(
                         source,
                         "SELECT to_jsonb(d) ->> 'daticurules' FROM pg_database d"
                                 + " WHERE datname = current_database() AND to_jsonb(d) ->> 'daticurules' <> ''"),
@@ -272,7 +277,7 @@ final class SourceCheck {
                 "collation",
                 "The new database sorts without the source's own ICU rules",
                 "Where they matter, use a collation with these rules."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 relations("c.relkind = 'f'"),
                 NOTE,
                 "object",
@@ -281,29 +286,29 @@ final class SourceCheck {
     }
 
     private void checkPolicies(Roles roles) throws SQLException {
-        String mapped = Sql.strings(source, "SELECT rolname FROM pg_roles").stream()
+        String mapped = SmallQueries.strings(source, "SELECT rolname FROM pg_roles").stream()
                 .filter(roles::isMapped)
                 .map(Quoting::literal)
                 .collect(Collectors.joining(", ", "ARRAY[", "]::name[]"));
-        findings.addAll(Findings.hiddenRows(relations(Ownership.LIMITS_ONLY_NEW_OWNER.formatted(mapped))));
-        findings.addAll(Findings.rowsByName(relations(Ownership.LIMITS_OWNER_BY_NAME)));
+        findings.addAll(CommonFindings.hiddenRows(relations(Ownership.LIMITS_ONLY_NEW_OWNER.formatted(mapped))));
+        findings.addAll(CommonFindings.rowsByName(relations(Ownership.LIMITS_OWNER_BY_NAME)));
     }
 
     private void checkAccess() throws SQLException {
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 unreadableOfExtensions(source, options),
                 BLOCKER,
                 "access",
                 "The source's user cannot read all rows of these tables and sequences of extensions",
                 "Log in as a role that may read them and that no policy limits, or use --exclude-extension."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 relations(UNREADABLE),
                 BLOCKER,
                 "access",
                 "The source's user cannot read all rows of these tables and sequences",
                 "Log in as a role that may read them and that no policy limits, or use --exclude-schema."));
-        findings.addAll(Finding.about(
-                Sql.strings(source, UNREADABLE_LARGE_OBJECTS),
+        findings.addAll(ImportFinding.about(
+                SmallQueries.strings(source, UNREADABLE_LARGE_OBJECTS),
                 BLOCKER,
                 "access",
                 "The source's user cannot read these large objects",
@@ -311,8 +316,8 @@ final class SourceCheck {
     }
 
     private void checkUserSchemas(Roles roles) throws SQLException {
-        findings.addAll(Finding.about(
-                Sql.strings(
+        findings.addAll(ImportFinding.about(
+                SmallQueries.strings(
                                 source,
                                 "SELECT nspname FROM pg_namespace n, pg_database WHERE datname = current_database()"
                                         + " AND nspname <> pg_get_userbyid(datdba) AND " + options.copiedSchema())

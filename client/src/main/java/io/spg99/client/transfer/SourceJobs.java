@@ -1,9 +1,12 @@
 package io.spg99.client.transfer;
 
-import static io.spg99.client.transfer.Finding.Severity.NOTE;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.NOTE;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -54,7 +57,7 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
 
     /** Returns empty if no jobs are copied. {@link SourceCheck} reports a table that the user cannot read. */
     public static Optional<SourceJobs> of(Connection source, ImportOptions options) throws SQLException {
-        List<String> comment = Sql.strings(
+        List<String> comment = SmallQueries.strings(
                 source,
                 "SELECT concat(obj_description(oid, 'pg_extension')) FROM pg_extension WHERE extname = ?",
                 EXTENSION);
@@ -64,8 +67,8 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
             return Optional.empty();
         }
         return Optional.of(new SourceJobs(
-                Optional.of(Sql.text(source, "SELECT current_database()")),
-                new HashSet<>(Sql.strings(source, "SELECT DISTINCT database FROM cron.job WHERE active")),
+                Optional.of(SmallQueries.text(source, "SELECT current_database()")),
+                new HashSet<>(SmallQueries.strings(source, "SELECT DISTINCT database FROM cron.job WHERE active")),
                 comment.getFirst().contains(PLATFORM)));
     }
 
@@ -82,8 +85,8 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
     }
 
     /** Names the schedules that the real pg_cron accepts and ours does not. */
-    public static List<Finding> aboutSchedules(Collection<String> schedules) {
-        return Finding.about(
+    public static List<ImportFinding> aboutSchedules(Collection<String> schedules) {
+        return ImportFinding.about(
                 schedules.stream()
                         .filter(SourceJobs::isUnsupported)
                         .distinct()
@@ -100,14 +103,14 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
     }
 
     /** Does the same for a source that has the extension. */
-    static List<Finding> aboutSchedules(Connection source) throws SQLException {
-        return aboutSchedules(Sql.strings(source, "SELECT DISTINCT schedule FROM cron.job WHERE active"));
+    public static List<ImportFinding> aboutSchedules(Connection source) throws SQLException {
+        return aboutSchedules(SmallQueries.strings(source, "SELECT DISTINCT schedule FROM cron.job WHERE active"));
     }
 
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<ImportFinding> findings() {
+        List<ImportFinding> findings = new ArrayList<>();
         if (database.isEmpty()) {
-            findings.addAll(Finding.about(
+            findings.addAll(ImportFinding.about(
                     ownName().stream().toList(),
                     NOTE,
                     "job",
@@ -116,7 +119,7 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         }
         Set<String> others = new TreeSet<>(named);
         ownName().ifPresent(others::remove);
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 others,
                 WARNING,
                 "job",
@@ -128,9 +131,9 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
     }
 
     /** Makes the extension take the source's own jobs for those of the new database. Call it before the load. */
-    public void beforeLoad(Target target) {
+    public void beforeLoad(TransferTarget target) {
         try (Connection connection = target.connect()) {
-            Sql.execute(
+            SmallQueries.execute(
                     connection,
                     alter(target, "SET") + " TO " + Quoting.literal(ownName().orElse("")));
         } catch (SQLException e) {
@@ -138,33 +141,33 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         }
     }
 
-    public void afterLoad(Target target, Roles roles, Progress progress) {
+    public void afterLoad(TransferTarget target, Roles roles, Progress progress) {
         adapt(target, roles, progress);
     }
 
     /** Gives the jobs of replaced roles to the owner, and names the jobs that will not run. */
-    static void adapt(Target target, Roles roles, Progress progress) {
+    public static void adapt(TransferTarget target, Roles roles, Progress progress) {
         try (Connection connection = target.connect()) {
-            Sql.execute(connection, alter(target, "RESET"));
+            SmallQueries.execute(connection, alter(target, "RESET"));
             record JobRole(String name, boolean exists) {}
             for (JobRole role :
-                    Sql.list(connection, JOB_ROLES, row -> new JobRole(row.getString(1), row.getBoolean(2)))) {
+                    SmallQueries.list(connection, JOB_ROLES, row -> new JobRole(row.getString(1), row.getBoolean(2)))) {
                 // A dump without owners names an administrator only in its jobs.
                 if (roles.isMapped(role.name())
                         || (!role.exists()
                                 && Roles.named(List.of(role.name()), List.of()).isMapped(role.name()))) {
-                    Sql.strings(connection, GIVE_TO_OWNER, role.name());
+                    SmallQueries.strings(connection, GIVE_TO_OWNER, role.name());
                 }
             }
-            List<Finding> findings = new ArrayList<>(Finding.about(
-                    Sql.strings(connection, WITHOUT_LOGIN),
+            List<ImportFinding> findings = new ArrayList<>(ImportFinding.about(
+                    SmallQueries.strings(connection, WITHOUT_LOGIN),
                     WARNING,
                     "job",
                     "These roles have jobs, which will fail until the role exists and has LOGIN",
                     "Use CREATE ROLE or ALTER ROLE. A job needs no password."));
             findings.addAll(
-                    Finding.about(
-                            Sql.strings(connection, INACTIVE),
+                    ImportFinding.about(
+                            SmallQueries.strings(connection, INACTIVE),
                             NOTE,
                             "job",
                             "These jobs are inactive",
@@ -175,7 +178,7 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         }
     }
 
-    private static String alter(Target target, String action) {
+    private static String alter(TransferTarget target, String action) {
         return "ALTER DATABASE %s %s cron.database_name"
                 .formatted(Quoting.identifier(target.endpoint().database()), action);
     }

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -40,22 +41,22 @@ public record Table(
      * Runs a query on this table. If a function may rely on the session's own search_path, the query gets that, after
      * {@code pg_catalog}. So the query must qualify its functions and operators, or a role's better match would run.
      */
-    public <T> List<T> query(Connection connection, String sql, Sql.Row<T> reader) throws SQLException {
-        if (Sql.number(connection, PLANNING_CALLS_FUNCTIONS, name, name) == 0) {
-            return Sql.list(connection, sql, reader);
+    public <T> List<T> query(Connection connection, String sql, SmallQueries.Row<T> reader) throws SQLException {
+        if (SmallQueries.number(connection, PLANNING_CALLS_FUNCTIONS, name, name) == 0) {
+            return SmallQueries.list(connection, sql, reader);
         }
-        Sql.execute(
+        SmallQueries.execute(
                 connection,
                 "SELECT set_config(name, 'pg_catalog, ' || reset_val, false) FROM pg_settings"
                         + " WHERE name = 'search_path' AND reset_val <> ''");
-        List<T> rows = Sql.list(connection, sql, reader);
-        Sql.useBuiltInNames(connection);
+        List<T> rows = SmallQueries.list(connection, sql, reader);
+        SmallQueries.useBuiltInNames(connection);
         return rows;
     }
 
     /** Returns the largest first. The session's search path must be {@code pg_catalog}. */
     public static List<Table> all(Connection connection, ImportOptions options) throws SQLException {
-        return Sql.list(
+        return SmallQueries.list(
                 connection,
                 """
                 SELECT c.oid, c.oid::regclass::text, coalesce(pg_partition_root(c.oid), c.oid::regclass)::text,
@@ -63,7 +64,7 @@ public record Table(
                        greatest(c.reltuples, 1)::bigint, c.relrowsecurity AND c.relforcerowsecurity
                 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
                 WHERE c.relkind = 'r' AND %s AND %s ORDER BY bytes DESC NULLS LAST, c.oid
-                """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid")),
+                """.formatted(options.copiedSchema(), SmallQueries.outsideExtensions("pg_class", "c.oid")),
                 row -> new Table(
                         row.getLong(1),
                         row.getString(2),

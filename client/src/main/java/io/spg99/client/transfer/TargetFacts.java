@@ -1,9 +1,11 @@
 package io.spg99.client.transfer;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.NOTE;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.NOTE;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
+import io.spg99.client.postgres.MajorVersions;
+import io.spg99.client.postgres.SmallQueries;
 import io.spg99.settings.SortOrder;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -82,7 +84,7 @@ public final class TargetFacts {
                 Stream.concat(CONTRIB.stream(), Stream.of(SourceJobs.EXTENSION)).collect(Collectors.toSet()),
                 name -> COLLATIONS.contains(name)
                         || name.endsWith("-x-icu")
-                        || (name.equals("pg_unicode_fast") && major >= PostgresVersions.HAS_UNICODE_FAST),
+                        || (name.equals("pg_unicode_fast") && major >= MajorVersions.HAS_UNICODE_FAST),
                 name -> name.matches("C(\\..*)?|POSIX"),
                 locale,
                 major);
@@ -92,13 +94,13 @@ public final class TargetFacts {
     static TargetFacts of(Connection target) throws SQLException {
         return new TargetFacts(
                 true,
-                Set.copyOf(Sql.strings(target, CREATABLE)),
-                Set.copyOf(Sql.strings(
+                Set.copyOf(SmallQueries.strings(target, CREATABLE)),
+                Set.copyOf(SmallQueries.strings(
                         target,
                         "SELECT collname FROM pg_collation WHERE collencoding IN (-1, pg_char_to_encoding('UTF8'))"))
                         ::contains,
                 name -> hasLocale(target, name),
-                Sql.text(
+                SmallQueries.text(
                         target,
                         "SELECT coalesce(datlocale, 'C.UTF-8') FROM pg_database WHERE datname = current_database()"),
                 target.getMetaData().getDatabaseMajorVersion());
@@ -106,7 +108,7 @@ public final class TargetFacts {
 
     private static boolean hasLocale(Connection target, String name) {
         try {
-            Sql.text(target, "SELECT set_config('lc_monetary', ?, true)", name);
+            SmallQueries.text(target, "SELECT set_config('lc_monetary', ?, true)", name);
             return true;
         } catch (SQLException e) {
             return false;
@@ -132,14 +134,14 @@ public final class TargetFacts {
     }
 
     /** Returns what there is to say about a source that has these extensions. */
-    public List<Finding> extensions(Collection<String> names) {
-        List<Finding> findings = new ArrayList<>(Finding.about(
+    public List<ImportFinding> extensions(Collection<String> names) {
+        List<ImportFinding> findings = new ArrayList<>(ImportFinding.about(
                 only(names, PROVIDER_EXTENSIONS::contains),
                 NOTE,
                 "extension",
                 "The provider's own extensions are left out",
                 ""));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 only(names, TIMESCALE::equals),
                 BLOCKER,
                 "extension",
@@ -151,15 +153,14 @@ public final class TargetFacts {
                         && !extensions.contains(name)
                         && !BUILT_IN.contains(name)
                         && !PROVIDER_EXTENSIONS.contains(name));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 only(missing, NEVER::contains), BLOCKER, "extension", "These extensions do not work here", LEAVE_OUT));
         findings.addAll(addable(
                 only(missing, "vector"::equals),
-                "'%s' on the platform's machines installs it.".formatted(PostgresVersions.addCommand(major))));
+                "'%s' on the platform's machines installs it.".formatted(MajorVersions.addCommand(major))));
         findings.addAll(addable(
                 only(missing, TargetFacts::isPostgis),
-                "'%s --postgis' on the platform's machines installs them."
-                        .formatted(PostgresVersions.addCommand(major))));
+                "'%s --postgis' on the platform's machines installs them.".formatted(MajorVersions.addCommand(major))));
         findings.addAll(
                 addable(
                         only(missing, PGAUDIT::equals),
@@ -178,10 +179,10 @@ public final class TargetFacts {
         return name.startsWith("postgis") || name.startsWith("address_standardizer");
     }
 
-    private List<Finding> addable(List<String> names, String advice) {
+    private List<ImportFinding> addable(List<String> names, String advice) {
         return known
-                ? Finding.about(names, BLOCKER, "extension", "The new database lacks these extensions", advice)
-                : Finding.about(
+                ? ImportFinding.about(names, BLOCKER, "extension", "The new database lacks these extensions", advice)
+                : ImportFinding.about(
                         names,
                         WARNING,
                         "extension",
@@ -190,8 +191,8 @@ public final class TargetFacts {
     }
 
     /** @param names of the collations in {@code pg_catalog} that the source's objects name */
-    public List<Finding> collations(Collection<String> names) {
-        return Finding.about(
+    public List<ImportFinding> collations(Collection<String> names) {
+        return ImportFinding.about(
                 only(names, collations.negate()),
                 known ? BLOCKER : WARNING,
                 "collation",
@@ -202,16 +203,16 @@ public final class TargetFacts {
     }
 
     /** @param source the locale of the source's default collation */
-    public List<Finding> sortOrder(String source) {
-        return Findings.sortOrder(source, locale);
+    public List<ImportFinding> sortOrder(String source) {
+        return CommonFindings.sortOrder(source, locale);
     }
 
     /**
      * @param source a locale of the C library
      * @param partitioned the tables whose partitions are ranges of text in that order
      */
-    public List<Finding> otherLibrary(String source, Collection<String> partitioned) {
-        return locale.equals(SortOrder.CODE_POINTS) ? List.of() : Findings.otherLibrary(source, partitioned);
+    public List<ImportFinding> otherLibrary(String source, Collection<String> partitioned) {
+        return locale.equals(SortOrder.CODE_POINTS) ? List.of() : CommonFindings.otherLibrary(source, partitioned);
     }
 
     private static List<String> only(Collection<String> names, Predicate<String> wanted) {

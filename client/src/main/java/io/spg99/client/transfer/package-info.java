@@ -1,7 +1,6 @@
 /**
- * Copies a database into the platform with PostgreSQL's own {@code pg_dump} and {@code pg_restore}. It runs on the
- * user's machine, and logs in to the Gateway as the database's owner. Only the commands that move a database load these
- * classes and the JDBC driver.
+ * The steps of an import, and what all kinds of source share: findings, roles, settings, jobs, the restore and the
+ * verification. The sub-packages have the kinds of source, and the export.
  */
 @NullMarked
 package io.spg99.client.transfer;

@@ -1,6 +1,6 @@
 package io.spg99.client.mcp;
 
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -52,7 +52,7 @@ class ToolServerTest {
 
         ToolServer.serve(
                 (method, path, body) -> "{\"total\":0}",
-                Access.READ_ONLY,
+                AgentAccess.READ_ONLY,
                 new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
                 new PrintStream(out, false, StandardCharsets.UTF_8));
 
@@ -156,7 +156,7 @@ class ToolServerTest {
         PipedOutputStream client = new PipedOutputStream();
         PipedInputStream in = new PipedInputStream(client, 1 << 16);
         FutureTask<Boolean> server = new FutureTask<>(() -> {
-            ToolServer.serve(api, Access.WRITES, in, new PrintStream(out, false, StandardCharsets.UTF_8));
+            ToolServer.serve(api, AgentAccess.WRITES, in, new PrintStream(out, false, StandardCharsets.UTF_8));
             return true;
         });
         try (client) {

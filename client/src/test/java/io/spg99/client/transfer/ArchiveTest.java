@@ -54,6 +54,6 @@ class ArchiveTest {
             DateStyle   | ISO, it's                | E'ISO, it''s'
             """)
     void aStoredSettingBecomesSql(String name, String value, String sql) {
-        assertEquals(sql, new StoredSettings.Setting(Optional.empty(), name, value).sqlValue());
+        assertEquals(sql, new SourceSettings.Setting(Optional.empty(), name, value).sqlValue());
     }
 }

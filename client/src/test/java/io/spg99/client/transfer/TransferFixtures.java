@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.client.postgres.MajorVersions;
 import io.spg99.settings.SortOrder;
 import java.util.List;
 import java.util.Set;
@@ -14,6 +15,6 @@ public final class TransferFixtures {
     }
 
     public static TargetFacts assumed() {
-        return TargetFacts.assumed(SortOrder.CODE_POINTS, PostgresVersions.BUNDLED);
+        return TargetFacts.assumed(SortOrder.CODE_POINTS, MajorVersions.BUNDLED);
     }
 }

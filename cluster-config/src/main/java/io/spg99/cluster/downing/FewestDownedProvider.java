@@ -40,8 +40,8 @@ public final class FewestDownedProvider extends DowningProvider {
         }
         FiniteDuration stableAfter = settings.DowningStableAfter();
         return Option.apply(Props.create(
-                Resolver.class,
-                () -> new Resolver(
+                FrequentResolver.class,
+                () -> new FrequentResolver(
                         stableAfter,
                         new FewestDowned(
                                 cluster.selfDataCenter(),

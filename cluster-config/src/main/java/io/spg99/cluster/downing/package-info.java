@@ -1,4 +1,7 @@
-/** Who gives up membership when members do not reach each other: Pekko's split brain resolver, with a decision and a pace of its own. */
+/**
+ * Decides which members leave the cluster when some cannot reach each other. It uses Pekko's split brain resolver, with
+ * its own decision and its own pace.
+ */
 @NullMarked
 package io.spg99.cluster.downing;
 

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.downing.CutLinks.Link;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

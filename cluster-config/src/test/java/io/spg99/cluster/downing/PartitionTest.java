@@ -2,8 +2,8 @@ package io.spg99.cluster.downing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

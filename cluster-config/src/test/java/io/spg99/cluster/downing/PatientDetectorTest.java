@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.downing.MemberStandings.Standing;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;

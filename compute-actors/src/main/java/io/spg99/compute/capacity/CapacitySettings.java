@@ -57,17 +57,17 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
     }
 
     /** Returns how much room a server needs to be admitted. */
-    public long atStart(Need need) {
+    public long atStart(MemoryNeed need) {
         return reservesProfiles ? need.whole() : need.atStart();
     }
 
     /** Returns true if the server would not fit even on an empty node of that size. */
-    public boolean isTooLarge(Need need, long nodeSize) {
+    public boolean isTooLarge(MemoryNeed need, long nodeSize) {
         return atStart(need) > Room.limitOf(nodeSize);
     }
 
     /** Returns the charge of a server that is expected to use, or does use, {@code bytes}. */
-    long charge(Need need, long bytes) {
+    long charge(MemoryNeed need, long bytes) {
         return reservesProfiles ? need.whole() : bytes;
     }
 }

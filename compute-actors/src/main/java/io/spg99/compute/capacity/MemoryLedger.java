@@ -1,6 +1,6 @@
 package io.spg99.compute.capacity;
 
-import io.spg99.storage.time.ClusterClock;
+import io.spg99.base.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -33,23 +33,24 @@ public final class MemoryLedger {
     /** A full node needs about this long to stop idle databases, so a server waits at least this long for room. */
     public static final Duration FREEING_TIME = Duration.ofSeconds(2);
 
-    private static final Comparator<Charge> ORDER =
-            Comparator.<Charge, Urgency>comparing(charge -> charge.urgency).thenComparing(charge -> charge.since);
+    private static final Comparator<MemoryCharge> ORDER = Comparator.<MemoryCharge, Urgency>comparing(
+                    charge -> charge.urgency)
+            .thenComparing(charge -> charge.since);
 
-    private record Move(Charge writer, Instant until) {}
+    private record Move(MemoryCharge writer, Instant until) {}
 
-    private record Kept(Charge charge, Instant until) {}
+    private record Kept(MemoryCharge charge, Instant until) {}
 
     /**
      * The bytes that must be freed for the servers that wait.
      *
      * @param takenBack the servers of the largest tenant that must stop, because idle ones and standbys are not enough
      */
-    private record Lack(long ofAll, long withoutStandbys, List<Charge> takenBack) {}
+    private record Lack(long ofAll, long withoutStandbys, List<MemoryCharge> takenBack) {}
 
     private final InstantSource clock;
-    private final Set<Charge> admitted = new LinkedHashSet<>();
-    private final List<Charge> waiting = new ArrayList<>();
+    private final Set<MemoryCharge> admitted = new LinkedHashSet<>();
+    private final List<MemoryCharge> waiting = new ArrayList<>();
 
     /** The charges of writers that have ended without a stop, by database ID. They still count as admitted. */
     private final Map<String, Kept> kept = new HashMap<>();
@@ -78,18 +79,18 @@ public final class MemoryLedger {
      * @param tenant any name that all servers of a tenant share; empty for the platform's own servers
      * @param since when the server was first wanted
      */
-    public Charge request(Optional<String> tenant, Need need, Urgency urgency, Instant since) {
-        return enqueue(new Charge(this, tenant, need, urgency, since));
+    public MemoryCharge request(Optional<String> tenant, MemoryNeed need, Urgency urgency, Instant since) {
+        return enqueue(new MemoryCharge(this, tenant, need, urgency, since));
     }
 
     /** Like {@link #request}, for a database's standby. */
-    public Charge requestStandby(Optional<String> tenant, String databaseId, Need need, Instant since) {
-        Charge charge = new Charge(this, tenant, need, Urgency.STANDBY, since);
+    public MemoryCharge requestStandby(Optional<String> tenant, String databaseId, MemoryNeed need, Instant since) {
+        MemoryCharge charge = new MemoryCharge(this, tenant, need, Urgency.STANDBY, since);
         charge.belongsTo(databaseId);
         return enqueue(charge);
     }
 
-    private Charge enqueue(Charge charge) {
+    private MemoryCharge enqueue(MemoryCharge charge) {
         change(() -> {
             waiting.add(charge);
             waiting.sort(ORDER);
@@ -98,12 +99,12 @@ public final class MemoryLedger {
     }
 
     /** Like {@link #request}, for a writer. It takes over the memory that is kept for its database. */
-    public synchronized Charge requestWriter(
-            Optional<String> tenant, String databaseId, Need need, Urgency urgency, Instant since) {
+    public synchronized MemoryCharge requestWriter(
+            Optional<String> tenant, String databaseId, MemoryNeed need, Urgency urgency, Instant since) {
         if (!keepsMemoryFor(databaseId)) {
             return request(tenant, need, urgency, since);
         }
-        Charge before = Objects.requireNonNull(kept.remove(databaseId)).charge();
+        MemoryCharge before = Objects.requireNonNull(kept.remove(databaseId)).charge();
         admitted.remove(before);
         return request(tenant, need, need.whole() <= before.need.whole() ? Urgency.ALWAYS : Urgency.LOST_WRITER, since);
     }
@@ -113,7 +114,7 @@ public final class MemoryLedger {
         return kept.containsKey(databaseId);
     }
 
-    synchronized void keep(String databaseId, Charge charge) {
+    synchronized void keep(String databaseId, MemoryCharge charge) {
         Kept earlier = kept.put(databaseId, new Kept(charge, clock.instant().plus(KEEP_TIME)));
         if (earlier != null) {
             admitted.remove(earlier.charge());
@@ -132,7 +133,7 @@ public final class MemoryLedger {
         releaseKept(now);
         long used = 0;
         long idle = 0;
-        for (Charge charge : admitted) {
+        for (MemoryCharge charge : admitted) {
             used += charge.bytes(settings);
             boolean canBeFreed = charge.isIdle(settings, now) || charge.canGiveWay(now) || charge.isLeaving(now);
             idle += canBeFreed ? charge.bytes(settings) : 0;
@@ -144,7 +145,7 @@ public final class MemoryLedger {
     }
 
     /** Says why a server is not admitted. The text is for the database's owner, so it has no figures of others. */
-    public synchronized String whyNoRoom(Need need) {
+    public synchronized String whyNoRoom(MemoryNeed need) {
         return (isTooSmallFor(need)
                         ? "its server needs %d MiB of memory to start, which is more than a compute node has"
                         : "no compute node has the %d MiB of free memory that its server needs to start")
@@ -152,7 +153,7 @@ public final class MemoryLedger {
     }
 
     /** Returns true if the server would not fit even on the empty node. */
-    public synchronized boolean isTooSmallFor(Need need) {
+    public synchronized boolean isTooSmallFor(MemoryNeed need) {
         return settings.isTooLarge(need, settings.size());
     }
 
@@ -175,7 +176,7 @@ public final class MemoryLedger {
         review();
     }
 
-    void remove(Charge charge) {
+    void remove(MemoryCharge charge) {
         change(() -> {
             admitted.remove(charge);
             waiting.remove(charge);
@@ -191,7 +192,7 @@ public final class MemoryLedger {
         long urgent = Math.max(outgrown, lack.withoutStandbys());
         long freed = stopIdle(urgent, charge -> charge.isIdle(settings, now), now);
         freed += endStandbys(urgent - freed, now);
-        for (Charge charge : lack.takenBack()) {
+        for (MemoryCharge charge : lack.takenBack()) {
             freed += stop(charge, now);
         }
         stopIdle(lack.ofAll() - freed, charge -> canSleepForStandby(charge, now), now);
@@ -218,8 +219,8 @@ public final class MemoryLedger {
         long lackingWithoutStandbys = 0;
         boolean blocked = false;
         long takenBack = 0;
-        Holdings holdings = new Holdings(admitted, settings, now);
-        for (Charge next : holdings.inTurns(waiting)) {
+        TenantHoldings holdings = new TenantHoldings(admitted, settings, now);
+        for (MemoryCharge next : holdings.inTurns(waiting)) {
             long most = ceiling(next, holdings) - next.bytes(settings);
             boolean isStandby = next.urgency == Urgency.STANDBY;
             long missing = staying - (isStandby ? idleForStandbys : idle + standbys) - most;
@@ -244,14 +245,14 @@ public final class MemoryLedger {
     }
 
     /** A standby would end together with its own writer. */
-    private boolean canSleepForStandby(Charge charge, Instant now) {
+    private boolean canSleepForStandby(MemoryCharge charge, Instant now) {
         return charge.isIdle(settings, now)
                 && waiting.stream()
                         .noneMatch(other -> other.urgency == Urgency.STANDBY
                                 && other.database().equals(charge.database()));
     }
 
-    private long ceiling(Charge waiter, Holdings holdings) {
+    private long ceiling(MemoryCharge waiter, TenantHoldings holdings) {
         return switch (waiter.urgency) {
             case ALWAYS -> Long.MAX_VALUE;
             case LOST_WRITER -> settings.size();
@@ -260,7 +261,7 @@ public final class MemoryLedger {
         };
     }
 
-    private long expected(Predicate<Charge> counts) {
+    private long expected(Predicate<MemoryCharge> counts) {
         return admitted.stream()
                 .filter(counts)
                 .mapToLong(charge -> charge.expected(settings))
@@ -268,10 +269,11 @@ public final class MemoryLedger {
     }
 
     /** Returns the bytes that the databases have which were asked to stop. */
-    private long stopIdle(long wanted, Predicate<Charge> canSleep, Instant now) {
+    private long stopIdle(long wanted, Predicate<MemoryCharge> canSleep, Instant now) {
         long freed = 0;
         while (freed < wanted) {
-            Optional<Charge> longest = admitted.stream().filter(canSleep).min(Comparator.comparing(Charge::idleSince));
+            Optional<MemoryCharge> longest =
+                    admitted.stream().filter(canSleep).min(Comparator.comparing(MemoryCharge::idleSince));
             if (longest.isEmpty()) {
                 break;
             }
@@ -281,7 +283,7 @@ public final class MemoryLedger {
     }
 
     /** Returns the server's bytes. Its actor stops it only if no client is in a transaction. */
-    private long stop(Charge charge, Instant now) {
+    private long stop(MemoryCharge charge, Instant now) {
         earlySleeps++;
         charge.askToSleep(now);
         return charge.expected(settings);
@@ -291,7 +293,7 @@ public final class MemoryLedger {
     private long endStandbys(long wanted, Instant now) {
         long freed = 0;
         while (freed < wanted) {
-            Optional<Charge> newest = admitted.stream()
+            Optional<MemoryCharge> newest = admitted.stream()
                     .filter(charge -> charge.canGiveWay(now))
                     .max(Comparator.comparing(charge -> charge.since));
             if (newest.isEmpty()) {
@@ -309,7 +311,7 @@ public final class MemoryLedger {
                         admitted.contains(current.writer()) && current.until().isAfter(now))
                 .or(() -> admitted.stream()
                         .filter(charge -> charge.isMovable(now))
-                        .min(Comparator.comparing(Charge::askedToMove).thenComparingLong(Charge::ownBytes))
+                        .min(Comparator.comparing(MemoryCharge::askedToMove).thenComparingLong(MemoryCharge::ownBytes))
                         .map(writer -> new Move(writer, now.plus(MOVE_LIMIT))));
         move.map(Move::writer)
                 .filter(writer -> writer.isMovable(now) && writer.askedToMove().isBefore(now.minus(MOVE_REPEAT)))

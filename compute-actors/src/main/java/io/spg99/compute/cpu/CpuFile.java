@@ -1,6 +1,6 @@
 package io.spg99.compute.cpu;
 
-import io.spg99.storage.postgres.OsUser;
+import io.spg99.postgres.OsUser;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the CPU time of a node's busy servers while other databases are in use. One thread reads what the servers report,
- * and writes what {@link Division} decides. Nothing is limited before {@link #start}. It is thread-safe.
+ * and writes what {@link CpuDivision} decides. Nothing is limited before {@link #start}. It is thread-safe.
  */
 public final class CpuSharing implements AutoCloseable {
 
@@ -34,7 +34,7 @@ public final class CpuSharing implements AutoCloseable {
     public record Owner(String tenant, String databaseId, double size) {}
 
     private final Path root;
-    private final Map<Path, Account> accounts = new ConcurrentHashMap<>();
+    private final Map<Path, CpuAccount> accounts = new ConcurrentHashMap<>();
 
     /** When each database began to start, for as long as that counts as use. */
     private final Map<String, Long> starts = new ConcurrentHashMap<>();
@@ -51,7 +51,7 @@ public final class CpuSharing implements AutoCloseable {
     private volatile boolean hasSeveralInUse;
 
     // Only the thread uses these.
-    private final Average machineUse = new Average();
+    private final CpuAverage machineUse = new CpuAverage();
     private MachineCpus machine = new MachineCpus(1, 0);
     private long machineReadAt;
     private boolean hasWarned;
@@ -96,7 +96,7 @@ public final class CpuSharing implements AutoCloseable {
     public void add(Path pgdata, Owner owner) {
         remove(pgdata);
         try {
-            accounts.put(pgdata, new Account(pgdata.toString(), owner, new CpuFile(pgdata), System.nanoTime()));
+            accounts.put(pgdata, new CpuAccount(pgdata.toString(), owner, new CpuFile(pgdata), System.nanoTime()));
         } catch (IOException e) {
             LOG.warn("a server runs without a limit on its CPU time: directory={} reason={}", pgdata, e.toString());
         }
@@ -104,7 +104,7 @@ public final class CpuSharing implements AutoCloseable {
 
     /** Blocks briefly. */
     public void remove(Path pgdata) {
-        Account account = accounts.remove(pgdata);
+        CpuAccount account = accounts.remove(pgdata);
         try {
             if (account != null) {
                 account.close();
@@ -116,12 +116,14 @@ public final class CpuSharing implements AutoCloseable {
 
     /** Returns a sentence if the server's limit makes it wait at present. */
     public Optional<String> heldBack(Path pgdata) {
-        return Optional.ofNullable(accounts.get(pgdata)).flatMap(Account::reason);
+        return Optional.ofNullable(accounts.get(pgdata)).flatMap(CpuAccount::reason);
     }
 
     /** Returns about how much more CPU time the server would have used since its start without its limits. */
     public Duration withheld(Path pgdata) {
-        return Optional.ofNullable(accounts.get(pgdata)).map(Account::withheld).orElse(Duration.ZERO);
+        return Optional.ofNullable(accounts.get(pgdata))
+                .map(CpuAccount::withheld)
+                .orElse(Duration.ZERO);
     }
 
     /** The limits end by themselves. */
@@ -157,35 +159,36 @@ public final class CpuSharing implements AutoCloseable {
 
     void divide(long now) throws IOException {
         hasRounds = true;
-        Map<Account, Division.Claim> inUse = new HashMap<>();
-        for (Account account : accounts.values()) {
+        Map<CpuAccount, CpuDivision.Claim> inUse = new HashMap<>();
+        for (CpuAccount account : accounts.values()) {
             tryOn(() -> account.read(now, machine.count()).ifPresent(claim -> inUse.put(account, claim)));
         }
-        List<Division.Claim> claims = withStarts(List.copyOf(inUse.values()), now);
-        hasLightUse = claims.stream().anyMatch(claim -> !claim.waits() && claim.used() < Division.LIGHT);
+        List<CpuDivision.Claim> claims = withStarts(List.copyOf(inUse.values()), now);
+        hasLightUse = claims.stream().anyMatch(claim -> !claim.waits() && claim.used() < CpuDivision.LIGHT);
         hasSeveralInUse =
-                claims.stream().map(Division.Claim::databaseId).distinct().count() > 1;
-        busy = claims.stream().anyMatch(Division.Claim::waits)
-                || claims.stream().mapToDouble(Division.Claim::used).sum() >= Division.LIGHT;
-        Map<Division.Claim, Double> limits = Map.of();
+                claims.stream().map(CpuDivision.Claim::databaseId).distinct().count() > 1;
+        busy = claims.stream().anyMatch(CpuDivision.Claim::waits)
+                || claims.stream().mapToDouble(CpuDivision.Claim::used).sum() >= CpuDivision.LIGHT;
+        Map<CpuDivision.Claim, Double> limits = Map.of();
         if (busy) {
             readMachine(now);
-            limits = Division.limits(claims, machine.count(), machineUse.cpus(), usedElsewhere.getAsBoolean());
+            limits = CpuDivision.limits(claims, machine.count(), machineUse.cpus(), usedElsewhere.getAsBoolean());
         }
-        for (Account account : accounts.values()) {
+        for (CpuAccount account : accounts.values()) {
             double limit = inUse.containsKey(account) ? limits.getOrDefault(inUse.get(account), 0.0) : 0;
             tryOn(() -> account.limitTo(limit));
         }
     }
 
     /** A database that is starting has no session yet, but a client waits for it. */
-    private List<Division.Claim> withStarts(List<Division.Claim> ofServers, long now) {
-        starts.values().removeIf(began -> now - began >= Account.IN_USE_FOR.toNanos());
-        Set<String> known = ofServers.stream().map(Division.Claim::databaseId).collect(Collectors.toSet());
-        List<Division.Claim> claims = new ArrayList<>(ofServers);
+    private List<CpuDivision.Claim> withStarts(List<CpuDivision.Claim> ofServers, long now) {
+        starts.values().removeIf(began -> now - began >= CpuAccount.IN_USE_FOR.toNanos());
+        Set<String> known =
+                ofServers.stream().map(CpuDivision.Claim::databaseId).collect(Collectors.toSet());
+        List<CpuDivision.Claim> claims = new ArrayList<>(ofServers);
         starts.keySet().stream()
                 .filter(id -> !known.contains(id))
-                .forEach(id -> claims.add(new Division.Claim(id, "", id, 1, 0, false)));
+                .forEach(id -> claims.add(new CpuDivision.Claim(id, "", id, 1, 0, false)));
         return claims;
     }
 

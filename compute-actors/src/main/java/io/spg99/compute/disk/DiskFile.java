@@ -1,6 +1,6 @@
 package io.spg99.compute.disk;
 
-import io.spg99.storage.postgres.OsUser;
+import io.spg99.postgres.OsUser;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.spg99.compute.disk;
 
-import io.spg99.storage.readthrough.ReadThroughFigures;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,8 +131,8 @@ public final class DiskShare {
         return databaseId;
     }
 
-    Optional<Floors.Claim> claim() {
-        return tenant.map(name -> new Floors.Claim(name, use.written() + lagBytes()));
+    Optional<FreeSpaceFloors.Claim> claim() {
+        return tenant.map(name -> new FreeSpaceFloors.Claim(name, use.written() + lagBytes()));
     }
 
     /**
@@ -165,7 +165,7 @@ public final class DiskShare {
     }
 
     /** Gives the server its floor, if that has changed. Blocks. */
-    void apply(Floors floors, long total, long free, long mostForWal, long now) throws IOException {
+    void apply(FreeSpaceFloors floors, long total, long free, long mostForWal, long now) throws IOException {
         DiskFile.Rule next = claim().map(claim -> ruleFor(claim, floors, total, free, mostForWal, now))
                 .orElse(DiskFile.Rule.NONE);
         // On a disk with much room, a change of rank alone is not worth a write for each idle server.
@@ -177,8 +177,9 @@ public final class DiskShare {
         }
     }
 
-    private DiskFile.Rule ruleFor(Floors.Claim claim, Floors floors, long total, long free, long mostForWal, long now) {
-        long reserve = Floors.reserve(total);
+    private DiskFile.Rule ruleFor(
+            FreeSpaceFloors.Claim claim, FreeSpaceFloors floors, long total, long free, long mostForWal, long now) {
+        long reserve = FreeSpaceFloors.reserve(total);
         long floor = floors.of(claim) / MIB * MIB;
         // A slot reaches its limit a little before the writes of its database stop for good.
         room = free - floor - reserve / 32;

@@ -1,8 +1,8 @@
 package io.spg99.compute.disk;
 
-import io.spg99.storage.file.DiskSize;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.base.file.DiskSize;
+import io.spg99.postgres.OsUser;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures what the servers of a node take on its disk, and gives each its {@link Floors floor}. The servers compare the
+ * Measures what the servers of a node take on its disk, and gives each its {@link FreeSpaceFloors floor}. The servers compare the
  * free space with their floors themselves, so a fast writer cannot overrun the next round. The class has a thread of its
  * own, because a node's other threads may all be waiting for object storage. Any thread may call it.
  */
@@ -67,10 +67,12 @@ public final class DiskShares implements AutoCloseable {
     public static void prepare(Path pgdata, OsUser user) throws IOException {
         File directory = pgdata.toFile();
         long total = DiskSize.of(directory);
-        long floor = Floors.least(total);
+        long floor = FreeSpaceFloors.least(total);
         long credit = DiskShare.credit(directory.getUsableSpace() - floor);
         DiskFile.create(
-                pgdata, new DiskFile.Rule(floor, credit, Floors.reserve(total), DiskShare.SHORT_PATIENCE, 0, 0), user);
+                pgdata,
+                new DiskFile.Rule(floor, credit, FreeSpaceFloors.reserve(total), DiskShare.SHORT_PATIENCE, 0, 0),
+                user);
     }
 
     /**
@@ -78,7 +80,7 @@ public final class DiskShares implements AutoCloseable {
      * reserve, so that the writes of one database cannot displace the caches of the others.
      */
     public static long leftByCaches(long totalBytes) {
-        return Floors.reserve(totalBytes) / 4 * 3;
+        return FreeSpaceFloors.reserve(totalBytes) / 4 * 3;
     }
 
     /** Must be called at most once. */
@@ -130,11 +132,11 @@ public final class DiskShares implements AutoCloseable {
     boolean divide(long total, long measuredFree, long now) {
         // A file system that reports no size is not limited.
         long free = total == 0 ? Long.MAX_VALUE / 2 : measuredFree;
-        long reserve = Floors.reserve(total);
+        long reserve = FreeSpaceFloors.reserve(total);
         boolean tight = free < TIGHT_RESERVES * reserve;
         List<DiskShare> all = List.copyOf(shares.values());
         all.forEach(share -> attempt(share, () -> share.look(now, tight)));
-        Floors floors = new Floors(
+        FreeSpaceFloors floors = new FreeSpaceFloors(
                 total, all.stream().flatMap(share -> share.claim().stream()).toList());
         all.forEach(share -> attempt(
                 share, () -> share.apply(floors, total, free, hasStorage ? RESERVES_FOR_WAL * reserve : 0, now)));

@@ -1,7 +1,7 @@
 package io.spg99.compute.disk;
 
-import io.spg99.storage.readthrough.ReadThroughFigures;
-import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.RelationFile;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;

@@ -2,6 +2,8 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.server.StartQueue;
+import io.spg99.compute.spec.GenerationSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.GenerationEvent.Probed.Stage;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.SafekeeperId;
-import io.spg99.storage.wal.Lsn;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -1,8 +1,11 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.GenerationEvent.Probed;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.postgres.ProcessTree;
+import io.spg99.compute.server.Follower;
+import io.spg99.compute.server.ServerUsage;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.postgres.PostgresProcess;
+import io.spg99.postgres.ProcessTree;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,24 +28,24 @@ final class CommitProbes {
 
     /** The steps do not use the node's shared threads, which a frozen disk may all have taken. */
     void onRequest() {
-        if (context.canStart(Step.PROBE_COMMITS)) {
+        if (context.canStart(GenerationStep.PROBE_COMMITS)) {
             CommitProbe next = new CommitProbe(
                     server.address().socket().orElseThrow(),
                     context.spec().base().segmentSize());
             probe = Optional.of(next);
             server.process()
-                    .ifPresent(process -> context.steps().run(Step.PROBE_COMMITS, Follower.THREADS, () -> {
+                    .ifPresent(process -> context.steps().run(GenerationStep.PROBE_COMMITS, Follower.THREADS, () -> {
                         earlier = ProcessTree.children(process.pid());
                         next.run();
                     }));
-        } else if (context.canStart(Step.REPORT_PROBE)) {
+        } else if (context.canStart(GenerationStep.REPORT_PROBE)) {
             server.process().ifPresent(process -> report(probe.orElseThrow(), process));
         }
     }
 
     private void report(CommitProbe running, PostgresProcess process) {
         GenerationSpec spec = context.spec();
-        context.steps().run(Step.REPORT_PROBE, Follower.THREADS, () -> {
+        context.steps().run(GenerationStep.REPORT_PROBE, Follower.THREADS, () -> {
             Probed.Stage stage = running.stage();
             boolean wantsCpu = ServerUsage.wantsCpu(process.pid(), stage == Probed.Stage.LOGIN ? earlier : List.of());
             context.owner()

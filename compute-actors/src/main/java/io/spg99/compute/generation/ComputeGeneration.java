@@ -12,9 +12,14 @@ import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.generation.Shutdown.Cause;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.ServerLogs;
 import io.spg99.compute.slot.SlotLimits;
-import io.spg99.storage.postgres.LogNames;
-import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.compute.sql.AgentQueries;
+import io.spg99.postgres.LogNames;
+import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
@@ -79,7 +84,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final ActorRef<GenerationEvent> owner;
     private final TimerScheduler<GenerationCommand> timers;
 
-    private final Steps steps;
+    private final GenerationSteps steps;
     private final GenerationServer server;
     private final Admission admission;
     private final ServerMemory memory;
@@ -141,7 +146,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.spec = spec;
         this.node = node;
         this.owner = owner;
-        this.steps = new Steps(context, node.blocking(), node.clock());
+        this.steps = new GenerationSteps(context, node.blocking(), node.clock());
         GenerationContext shared = new GenerationContext(
                 spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
         this.server = new GenerationServer(shared);
@@ -247,7 +252,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
             case SYNC_LOGINS -> logins.onTimer();
-            case JOB_POLL_LIMIT -> steps.interrupt(Step.POLL_JOBS);
+            case JOB_POLL_LIMIT -> steps.interrupt(GenerationStep.POLL_JOBS);
             case REPEAT_JOB_REPORT -> jobs.poll();
             case RECORD_JOB_PROCESSES -> jobs.recordProcesses();
             case STORE_SLOTS -> slots.store();
@@ -258,34 +263,35 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onStepEnded(Step step, StepResult result) {
+    private void onStepEnded(GenerationStep step, GenerationStepResult result) {
         steps.ended(step);
         switch (result) {
-            case StepResult.Done done -> onStepDone(step, done.took());
-            case StepResult.Failed failed -> {
+            case GenerationStepResult.Done done -> onStepDone(step, done.took());
+            case GenerationStepResult.Failed failed -> {
                 if (failed.lacksBuild()) {
                     shutdown.onBuildMissing();
                 }
                 onStepFailed(step, failed.reason());
             }
-            case StepResult.Provisioned provisioned -> onProvisioned(provisioned);
-            case StepResult.Launched launched -> startup.onLaunched(launched);
-            case StepResult.Verified verified -> onVerified(verified.writer());
-            case StepResult.Configured configured -> {
+            case GenerationStepResult.Provisioned provisioned -> onProvisioned(provisioned);
+            case GenerationStepResult.Launched launched -> startup.onLaunched(launched);
+            case GenerationStepResult.Verified verified -> onVerified(verified.writer());
+            case GenerationStepResult.Configured configured -> {
                 startup.onConfigured(configured);
                 onConfigured(configured.took());
             }
-            case StepResult.Sampled sampled -> onSampled(sampled);
-            case StepResult.Measured measured -> owner.tell(measured.figures());
-            case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
-            case StepResult.LoginsRead read -> onLoginsRead(read.logins());
-            case StepResult.JobsPolled polled -> jobs.onPolled(polled);
-            case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
-            case StepResult.Removed removed -> onRemoved(removed.clean());
+            case GenerationStepResult.Sampled sampled -> onSampled(sampled);
+            case GenerationStepResult.Measured measured -> owner.tell(measured.figures());
+            case GenerationStepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
+            case GenerationStepResult.LoginsRead read -> onLoginsRead(read.logins());
+            case GenerationStepResult.JobsPolled polled -> jobs.onPolled(polled);
+            case GenerationStepResult.FinalCommitPrepared prepared ->
+                shutdown.onFinalCommitPrepared(prepared.finalCommit());
+            case GenerationStepResult.Removed removed -> onRemoved(removed.clean());
         }
     }
 
-    private void onStepDone(Step step, Duration took) {
+    private void onStepDone(GenerationStep step, Duration took) {
         switch (step) {
             case FILES -> startup.recordPhase("files", took);
             case WAL -> onWalFetched(took);
@@ -318,7 +324,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** The failure policy of each step. Only the steps of the start, the probe and the limits are fatal. */
-    private void onStepFailed(Step step, String reason) {
+    private void onStepFailed(GenerationStep step, String reason) {
         switch (step) {
             case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, WRITE_LIMITS ->
                 onFatalStepFailed(step, reason);
@@ -395,7 +401,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         startup.fetchWalIfPossible();
     }
 
-    private void onProvisioned(StepResult.Provisioned provisioned) {
+    private void onProvisioned(GenerationStepResult.Provisioned provisioned) {
         provisioned.directory().held().ifPresent(server::watch);
         monitor.onSnapshot(new GenerationCommand.SnapshotPublished(
                 provisioned.directory().files().end()));
@@ -437,7 +443,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** If these steps keep failing, the server counts as frozen, or its hold expires. */
-    private void onUpkeepFailed(Step step, String reason) {
+    private void onUpkeepFailed(GenerationStep step, String reason) {
         if (state == FOLLOWING) {
             getContext().getLog().info("a step of the standby failed: step={} reason={}", step, reason);
         }
@@ -529,7 +535,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         owner.tell(new GenerationEvent.Configured(spec.generation(), startup.configuredVersion(), startup.phases()));
     }
 
-    private void onSampled(StepResult.Sampled sampled) {
+    private void onSampled(GenerationStepResult.Sampled sampled) {
         sampled.usage().ifPresent(memory::onSampled);
         monitor.onSampled(sampled);
         if (monitor.isActive()) {
@@ -557,7 +563,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** The tables that remain are processed before the next sleep, or by autovacuum. */
-    private void onMaintenanceFailed(Step step, String reason) {
+    private void onMaintenanceFailed(GenerationStep step, String reason) {
         getContext().getLog().info("maintenance has ended early: reason={}", reason);
         onStepDone(step, Duration.ZERO);
     }
@@ -585,7 +591,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     /** A database may have any number of sequences, so the deadline applies to each part of the work. */
     private void onSettleProgressed() {
-        if (shutdown.isRequested() && steps.isRunning(Step.SETTLE)) {
+        if (shutdown.isRequested() && steps.isRunning(GenerationStep.SETTLE)) {
             setDeadline(INTERRUPT_DEADLINE);
             shutdown.onSettleProgressed();
         }
@@ -639,7 +645,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** In ENDING a failure is expected, because the step was interrupted. */
-    private void onFatalStepFailed(Step step, String reason) {
+    private void onFatalStepFailed(GenerationStep step, String reason) {
         if (state != ENDING) {
             String name = step.toString().toLowerCase(Locale.ROOT);
             fail("step failed: step=" + name + " reason=" + reason + server.lastErrorSuffix());

@@ -1,7 +1,8 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
-import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.postgres.PostgresProcess;
 import java.time.Duration;
 import java.time.Instant;
 

@@ -2,11 +2,12 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.spec.Recovery;
 import io.spg99.compute.statement.RunningStatement;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

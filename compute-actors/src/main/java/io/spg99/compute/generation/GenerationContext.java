@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.GenerationSpec;
 import java.time.Instant;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -19,7 +21,7 @@ record GenerationContext(
         ActorRef<GenerationEvent> owner,
         ActorRef<GenerationCommand> self,
         TimerScheduler<GenerationCommand> timers,
-        Steps steps,
+        GenerationSteps steps,
         Supplier<GenerationState> state,
         Supplier<Logger> logger) {
 
@@ -32,7 +34,7 @@ record GenerationContext(
     }
 
     /** Whether the generation serves and no step of this kind is running. */
-    boolean canStart(Step step) {
+    boolean canStart(GenerationStep step) {
         return isServing() && !steps.isRunning(step);
     }
 

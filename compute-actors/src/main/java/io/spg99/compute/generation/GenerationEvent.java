@@ -1,15 +1,17 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.message.MessageBounds;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.job.JobReport;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.slot.SlotReport;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.LoginScope;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.agent.RoleLogin;
-import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

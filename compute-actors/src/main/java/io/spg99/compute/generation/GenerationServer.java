@@ -1,8 +1,8 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.role.ServerRoles;
+import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.agent.StoppedBackends;
-import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -89,9 +89,9 @@ final class GenerationServer {
 
     /** Call this when a step has failed whose backend may hold a lock that its repetition needs. */
     void resumeBackends() {
-        if (context.canStart(Step.RESUME_BACKENDS)) {
+        if (context.canStart(GenerationStep.RESUME_BACKENDS)) {
             Path socket = address().socket().orElseThrow();
-            context.steps().run(Step.RESUME_BACKENDS, () -> StoppedBackends.resume(socket));
+            context.steps().run(GenerationStep.RESUME_BACKENDS, () -> StoppedBackends.resume(socket));
         }
     }
 

@@ -46,7 +46,7 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         INSTANCE
     }
 
-    record StepEnded(Step step, StepResult result) implements InternalCommand {}
+    record StepEnded(GenerationStep step, GenerationStepResult result) implements InternalCommand {}
 
     /** The result of the last poll of statements, sent by a step that is still running. */
     record LastStatements(List<StatementFigures> executed) implements InternalCommand {}

@@ -7,6 +7,7 @@ import io.spg99.compute.job.JobRun;
 import io.spg99.compute.job.JobRun.Outcome;
 import io.spg99.compute.job.JobSignals;
 import io.spg99.compute.job.JobTables;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,11 +86,11 @@ final class JobRunner {
     }
 
     boolean isBusy() {
-        return !runs.isEmpty() || context.steps().isRunning(Step.POLL_JOBS);
+        return !runs.isEmpty() || context.steps().isRunning(GenerationStep.POLL_JOBS);
     }
 
     private void pollIfIdle() {
-        if (!wanted || !context.canStart(Step.POLL_JOBS)) {
+        if (!wanted || !context.canStart(GenerationStep.POLL_JOBS)) {
             return;
         }
         wanted = false;
@@ -100,13 +101,13 @@ final class JobRunner {
         JobTables tables = tables();
         Path pgdata = pgdata();
         context.timers().startSingleTimer(Timer.JOB_POLL_LIMIT, POLL_LIMIT);
-        context.steps().start(Step.POLL_JOBS, () -> {
+        context.steps().start(GenerationStep.POLL_JOBS, () -> {
             // The files are listed first, so the poll sees everything that their sessions have committed.
             List<Path> files = JobSignals.waiting(pgdata);
             try {
-                return new StepResult.JobsPolled(files, Optional.of(tables.poll(request)), Optional.empty());
+                return new GenerationStepResult.JobsPolled(files, Optional.of(tables.poll(request)), Optional.empty());
             } catch (IOException e) {
-                return new StepResult.JobsPolled(files, Optional.empty(), Optional.of(describe(e)));
+                return new GenerationStepResult.JobsPolled(files, Optional.empty(), Optional.of(describe(e)));
             }
         });
     }
@@ -125,7 +126,7 @@ final class JobRunner {
         return new JobTables.Request(now, running, ended, claimSince);
     }
 
-    void onPolled(StepResult.JobsPolled polled) {
+    void onPolled(GenerationStepResult.JobsPolled polled) {
         context.timers().cancel(Timer.JOB_POLL_LIMIT);
         if (!context.isServing()) {
             return;
@@ -173,7 +174,7 @@ final class JobRunner {
     }
 
     void onPollFailed() {
-        onPolled(new StepResult.JobsPolled(List.of(), Optional.empty(), Optional.of("no answer")));
+        onPolled(new GenerationStepResult.JobsPolled(List.of(), Optional.empty(), Optional.of("no answer")));
     }
 
     /** A session writes its file just after its commit, so only a second poll can tell who has removed the job. */
@@ -270,7 +271,7 @@ final class JobRunner {
     }
 
     /** Returns the last poll, for a stop that has ended all sessions. It records the runs that the stop has cut. */
-    Steps.Work lastPoll() {
+    GenerationSteps.Work lastPoll() {
         List<JobRun> open = List.copyOf(runs);
         open.forEach(JobRun::withdraw);
         boolean busy = isBusy();

@@ -25,10 +25,13 @@ final class LimitSync {
 
     /** Call this when the generation begins to serve, and when the step has ended. */
     void sync() {
-        if (!wanted.equals(written) && context.canStart(Step.WRITE_LIMITS)) {
+        if (!wanted.equals(written) && context.canStart(GenerationStep.WRITE_LIMITS)) {
             WriteLimits limits = wanted;
             written = limits;
-            context.steps().run(Step.WRITE_LIMITS, () -> context.node().files().writeLimits(context.spec(), limits));
+            context.steps()
+                    .run(
+                            GenerationStep.WRITE_LIMITS,
+                            () -> context.node().files().writeLimits(context.spec(), limits));
         }
     }
 }

@@ -1,9 +1,13 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
-import io.spg99.compute.generation.LoginReader.Batch;
-import io.spg99.compute.generation.LoginReader.Position;
 import io.spg99.compute.role.ServerRoles;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.LoginReader;
+import io.spg99.compute.sql.LoginReader.Batch;
+import io.spg99.compute.sql.LoginReader.Position;
+import io.spg99.compute.sql.LoginScope;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.util.List;
@@ -165,7 +169,7 @@ final class LoginSync {
     private void releaseSessions(Batch batch) {
         if (context.isServing()) {
             changed |= batch.full();
-            context.steps().run(Step.RELEASE_SESSIONS, () -> LoginReader.releaseSessions(batch.files()));
+            context.steps().run(GenerationStep.RELEASE_SESSIONS, () -> LoginReader.releaseSessions(batch.files()));
         }
     }
 
@@ -178,8 +182,8 @@ final class LoginSync {
     private void readIfIdle() {
         if (!changed
                 || sent.isPresent()
-                || !context.canStart(Step.READ_LOGINS)
-                || !context.canStart(Step.RELEASE_SESSIONS)) {
+                || !context.canStart(GenerationStep.READ_LOGINS)
+                || !context.canStart(GenerationStep.RELEASE_SESSIONS)) {
             return;
         }
         if (savedLate) {
@@ -201,8 +205,8 @@ final class LoginSync {
         ServerRoles roles = server.roles();
         context.steps()
                 .start(
-                        Step.READ_LOGINS,
-                        () -> new StepResult.LoginsRead(
+                        GenerationStep.READ_LOGINS,
+                        () -> new GenerationStepResult.LoginsRead(
                                 node.queries().readLogins(spec, address, roles, from, repair, workers)));
     }
 }

@@ -1,6 +1,8 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.OverdueMaintenance;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -24,8 +26,8 @@ final class Maintenance {
     }
 
     void startWhileIdle() {
-        if (context.canStart(Step.MAINTAIN)) {
-            start(Step.MAINTAIN, OverdueMaintenance.LIMIT);
+        if (context.canStart(GenerationStep.MAINTAIN)) {
+            start(GenerationStep.MAINTAIN, OverdueMaintenance.LIMIT);
             context.timers().startTimerWithFixedDelay(Timer.REPORT_MAINTENANCE, REPORT_INTERVAL);
         }
     }
@@ -37,7 +39,7 @@ final class Maintenance {
     /** The owner lets the database sleep, whether the work is done, was interrupted or has failed. */
     void onEndedWhileIdle() {
         context.timers().cancel(Timer.REPORT_MAINTENANCE);
-        if (!context.steps().isRunning(Step.MAINTAIN_AT_STOP)) {
+        if (!context.steps().isRunning(GenerationStep.MAINTAIN_AT_STOP)) {
             context.timers().cancel(Timer.MAINTENANCE_LIMIT);
         }
         if (context.isServing()) {
@@ -54,18 +56,18 @@ final class Maintenance {
         if (!wantedAtStop || server.process().isEmpty()) {
             return false;
         }
-        start(Step.MAINTAIN_AT_STOP, STOP_LIMIT);
+        start(GenerationStep.MAINTAIN_AT_STOP, STOP_LIMIT);
         return true;
     }
 
     /** Ends the work that is running, because a client or a handoff needs the server or the time is up. */
     void interrupt() {
         wantedAtStop = false;
-        context.steps().interrupt(Step.MAINTAIN);
-        context.steps().interrupt(Step.MAINTAIN_AT_STOP);
+        context.steps().interrupt(GenerationStep.MAINTAIN);
+        context.steps().interrupt(GenerationStep.MAINTAIN_AT_STOP);
     }
 
-    private void start(Step step, Duration limit) {
+    private void start(GenerationStep step, Duration limit) {
         GenerationSpec spec = context.spec();
         Path socket = server.address().socket().orElseThrow();
         context.steps().run(step, () -> OverdueMaintenance.run(spec, socket));

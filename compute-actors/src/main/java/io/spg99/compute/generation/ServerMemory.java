@@ -1,23 +1,25 @@
 package io.spg99.compute.generation;
 
-import io.spg99.compute.capacity.Charge;
+import io.spg99.compute.capacity.MemoryCharge;
 import io.spg99.compute.capacity.MemoryLedger;
-import io.spg99.compute.capacity.Need;
-import io.spg99.compute.capacity.Relief;
+import io.spg99.compute.capacity.MemoryNeed;
+import io.spg99.compute.capacity.MemoryRelief;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.server.ServerUsage;
+import io.spg99.compute.spec.GenerationSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
 /** Keeps a generation's entry in its node's ledger of memory, and passes the node's requests on to the owner. */
-final class ServerMemory implements Relief {
+final class ServerMemory implements MemoryRelief {
 
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(500);
 
     private final GenerationContext context;
     private final Urgency urgency;
-    private final Charge charge;
+    private final MemoryCharge charge;
 
     /** True while the generation is a tenant's writer that nobody has asked to stop. */
     private boolean needed;
@@ -29,7 +31,7 @@ final class ServerMemory implements Relief {
         this.urgency = urgency;
         GenerationSpec spec = context.spec();
         MemoryLedger ledger = context.node().memory();
-        Need need = spec.profile().need();
+        MemoryNeed need = spec.profile().need();
         // The name of the tenant's user stays the same when the tenant is renamed.
         Optional<String> tenant = Optional.of(spec.roleName()).filter(any -> urgency != Urgency.ALWAYS);
         if (spec.standby()) {
@@ -63,7 +65,7 @@ final class ServerMemory implements Relief {
             return;
         }
         GenerationSpec spec = context.spec();
-        Need need = spec.profile().need();
+        MemoryNeed need = spec.profile().need();
         context.owner()
                 .tell(new GenerationEvent.AwaitsRoom(
                         spec.generation(), ledger.whyNoRoom(need), ledger.isTooSmallFor(need)));

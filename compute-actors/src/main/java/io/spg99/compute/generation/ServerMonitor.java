@@ -5,12 +5,20 @@ import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.SlowedWrites;
+import io.spg99.compute.pace.Pacing;
+import io.spg99.compute.pace.SnapshotProgress;
+import io.spg99.compute.pace.WritePace;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.OomScore;
+import io.spg99.compute.server.ServerLogs;
+import io.spg99.compute.server.ServerUsage;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.pageserver.SnapshotPlan;
-import io.spg99.storage.readthrough.ReadThroughFigures;
-import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -136,7 +144,7 @@ final class ServerMonitor {
     }
 
     void sample() {
-        if (context.canStart(Step.SAMPLE)) {
+        if (context.canStart(GenerationStep.SAMPLE)) {
             SnapshotProgress heard = progress;
             Lsn newest = heard.snapshot();
             WriterAddress address = server.address();
@@ -147,7 +155,7 @@ final class ServerMonitor {
             boolean maySlow = heard.isAdvancing(now) && !spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID);
             boolean sparesSmall = now.isBefore(sparesSmallUntil);
             server.process()
-                    .ifPresent(process -> context.steps().start(Step.SAMPLE, () -> {
+                    .ifPresent(process -> context.steps().start(GenerationStep.SAMPLE, () -> {
                         Pacing paced = before.apply(
                                 node.files().run().pgdata(spec),
                                 heard,
@@ -155,7 +163,7 @@ final class ServerMonitor {
                                 sparesSmall);
                         ReadThroughFigures figures = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
-                        return new StepResult.Sampled(
+                        return new GenerationStepResult.Sampled(
                                 oomScore.follow(process.pid(), ServerUsage.ofTree(process.pid(), previous)),
                                 figures,
                                 paced,
@@ -164,7 +172,7 @@ final class ServerMonitor {
         }
     }
 
-    void onSampled(StepResult.Sampled sampled) {
+    void onSampled(GenerationStepResult.Sampled sampled) {
         if (context.isEnding()) {
             return;
         }
@@ -181,14 +189,15 @@ final class ServerMonitor {
         if (pace.needsCheckpoint(plan()) || (cacheIsFull && !checkpointed)) {
             checkpointed |= startCheckpoint() && cacheIsFull;
         }
-        checkpointSamples = context.steps().isRunning(Step.CHECKPOINT) && !hasCheckpointed ? checkpointSamples + 1 : 0;
+        checkpointSamples =
+                context.steps().isRunning(GenerationStep.CHECKPOINT) && !hasCheckpointed ? checkpointSamples + 1 : 0;
         boolean wantsSnapshot = needsSnapshotForDisk()
                 || pace.needsSnapshot(plan())
-                || (cacheIsFull && checkpointed && !context.steps().isRunning(Step.CHECKPOINT));
+                || (cacheIsFull && checkpointed && !context.steps().isRunning(GenerationStep.CHECKPOINT));
         usage.ifPresent(now -> {
             // A slowed server may use almost no CPU, and its rate must be renewed.
             sampleEvery(
-                    pacing.slows() || lacksDisk() || context.steps().isRunning(Step.CHECKPOINT)
+                    pacing.slows() || lacksDisk() || context.steps().isRunning(GenerationStep.CHECKPOINT)
                             ? pollInterval.reset()
                             : pollInterval.afterSample(now.cpu()));
             context.owner()
@@ -241,21 +250,22 @@ final class ServerMonitor {
 
     /** Returns false if the previous one has not ended. */
     private boolean startCheckpoint() {
-        if (!context.canStart(Step.CHECKPOINT)) {
+        if (!context.canStart(GenerationStep.CHECKPOINT)) {
             return false;
         }
         WriterAddress address = server.address();
-        context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address));
+        context.steps().run(GenerationStep.CHECKPOINT, () -> node.queries().checkpoint(address));
         return true;
     }
 
     /** This cannot wait for the agent's next checkpoint, because PostgreSQL's own ones may make that needless. */
     private void adjustMaxWalSize() {
         int wanted = WritePace.maxWalSizeFor(spec.profile().maxWalSizeMb(), maxWalSize, plan());
-        if (wanted != maxWalSize && context.canStart(Step.SET_MAX_WAL_SIZE)) {
+        if (wanted != maxWalSize && context.canStart(GenerationStep.SET_MAX_WAL_SIZE)) {
             WriterAddress address = server.address();
             maxWalSize = wanted;
-            context.steps().run(Step.SET_MAX_WAL_SIZE, () -> node.queries().setMaxWalSize(address, wanted));
+            context.steps()
+                    .run(GenerationStep.SET_MAX_WAL_SIZE, () -> node.queries().setMaxWalSize(address, wanted));
         }
     }
 
@@ -266,7 +276,7 @@ final class ServerMonitor {
 
     /** A checkpoint that is running already is recent enough. */
     void onCheckpointWanted() {
-        checkpointAwaited = startCheckpoint() || context.steps().isRunning(Step.CHECKPOINT);
+        checkpointAwaited = startCheckpoint() || context.steps().isRunning(GenerationStep.CHECKPOINT);
     }
 
     void onCheckpointEnded() {
@@ -284,12 +294,12 @@ final class ServerMonitor {
 
     /** Reads the server's statistics for the owner. */
     void measure() {
-        if (context.canStart(Step.MEASURE)) {
+        if (context.canStart(GenerationStep.MEASURE)) {
             WriterAddress address = server.address();
             context.steps()
                     .start(
-                            Step.MEASURE,
-                            () -> new StepResult.Measured(ServerStatistics.read(
+                            GenerationStep.MEASURE,
+                            () -> new GenerationStepResult.Measured(ServerStatistics.read(
                                     spec,
                                     address.socket().orElseThrow(),
                                     node.files().cacheFigures(spec))));

@@ -1,8 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.readthrough.ReadThroughFigures;
-import io.spg99.storage.wal.Lsn;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

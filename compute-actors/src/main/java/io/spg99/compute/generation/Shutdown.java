@@ -1,7 +1,12 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
-import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.Trash;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.WalProvider;
+import io.spg99.compute.sql.FinalCommit;
+import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,13 +120,13 @@ final class Shutdown {
     // A clean stop
 
     /** Starts the step that prepares a serving generation for its stop. */
-    void settle(Steps.Work lastPollOfJobs) {
+    void settle(GenerationSteps.Work lastPollOfJobs) {
         WriterAddress address = server.address();
         Runnable lastPoll = statements.lastPoll();
         progressReported = context.now();
         Runnable storeSlots = slots.lastStore();
         Runnable progress = () -> context.self().tell(InternalCommand.SettleProgressed.INSTANCE);
-        context.steps().run(Step.SETTLE, () -> {
+        context.steps().run(GenerationStep.SETTLE, () -> {
             lastPoll.run();
             progress.run();
             node.queries().settle(spec, address, progress);
@@ -156,15 +161,16 @@ final class Shutdown {
 
     /** Does in advance what would otherwise be done while clients wait for the handoff. */
     void prepareHandOver() {
-        if (context.canStart(Step.PREPARE_HANDOVER)) {
+        if (context.canStart(GenerationStep.PREPARE_HANDOVER)) {
             WriterAddress address = server.address();
             Optional<FinalCommit> previous = finalCommit;
             Runnable lastPoll = statements.lastPoll();
             slots.store();
-            context.steps().start(Step.PREPARE_HANDOVER, () -> {
+            context.steps().start(GenerationStep.PREPARE_HANDOVER, () -> {
                 previous.ifPresent(FinalCommit::close);
                 lastPoll.run();
-                return new StepResult.FinalCommitPrepared(node.queries().prepareFinalCommit(spec, address));
+                return new GenerationStepResult.FinalCommitPrepared(
+                        node.queries().prepareFinalCommit(spec, address));
             });
         }
     }
@@ -190,7 +196,7 @@ final class Shutdown {
     }
 
     void commitLastWal() {
-        context.steps().run(Step.LAST_WAL, finalCommit.orElseThrow()::commit);
+        context.steps().run(GenerationStep.LAST_WAL, finalCommit.orElseThrow()::commit);
     }
 
     /** The quorum has all WAL, so a clean shutdown would only take time. */
@@ -217,11 +223,11 @@ final class Shutdown {
 
     /** Stops waiting for steps that ignore their interrupt. */
     void abandonSteps() {
-        Set<Step> abandoned = context.steps().abandon();
+        Set<GenerationStep> abandoned = context.steps().abandon();
         context.log().warn("steps did not end after an interrupt and are abandoned: steps={}", abandoned);
-        if (abandoned.contains(Step.SETTLE)
-                || abandoned.contains(Step.MAINTAIN_AT_STOP)
-                || abandoned.contains(Step.LAST_WAL)) {
+        if (abandoned.contains(GenerationStep.SETTLE)
+                || abandoned.contains(GenerationStep.MAINTAIN_AT_STOP)
+                || abandoned.contains(GenerationStep.LAST_WAL)) {
             stopServerCleanly();
         }
     }
@@ -241,7 +247,7 @@ final class Shutdown {
         } else if (cause.orElseThrow() instanceof Cause.Crashed) {
             // The next generation looks for the list of hot blocks before this one is removed.
             node.files().publishHotBlocks(spec);
-            context.steps().run(Step.SWEEP, () -> node.cleanup().endProcesses(spec));
+            context.steps().run(GenerationStep.SWEEP, () -> node.cleanup().endProcesses(spec));
         } else {
             remove();
         }
@@ -260,7 +266,7 @@ final class Shutdown {
 
     void remove() {
         cleanup = Cleanup.REMOVING;
-        context.steps().start(Step.REMOVE, removal(!hasSuccessor));
+        context.steps().start(GenerationStep.REMOVE, removal(!hasSuccessor));
     }
 
     /** @param clean whether the server has shut down cleanly, or has never changed its files */
@@ -291,7 +297,7 @@ final class Shutdown {
         context.timers().startSingleTimer(Timer.REMOVE, REMOVE_DELAY);
     }
 
-    private Callable<StepResult> removal(boolean saveShutdownState) {
+    private Callable<GenerationStepResult> removal(boolean saveShutdownState) {
         Optional<FinalCommit> connection = finalCommit;
         Optional<WalProvider.Following> stream = standby.stream();
         boolean mayHaveProcesses = server.mayHaveLeftProcesses();
@@ -300,7 +306,7 @@ final class Shutdown {
             stream.ifPresent(WalProvider.Following::stop);
             boolean clean = node.cleanup().remove(spec, saveShutdownState, mayHaveProcesses);
             standby.releaseHold();
-            return new StepResult.Removed(clean);
+            return new GenerationStepResult.Removed(clean);
         };
     }
 

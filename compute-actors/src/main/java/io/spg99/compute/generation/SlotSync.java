@@ -1,14 +1,16 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.thread.IoSupplier;
 import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.server.GenerationFiles;
 import io.spg99.compute.slot.OlderWal;
 import io.spg99.compute.slot.SlotLimits;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.slot.SlotRequest;
 import io.spg99.compute.slot.SlotStore;
+import io.spg99.compute.spec.Recovery;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.thread.IoSupplier;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -54,10 +56,10 @@ final class SlotSync {
     }
 
     void store() {
-        storeAgain = !context.canStart(Step.STORE_SLOTS);
+        storeAgain = !context.canStart(GenerationStep.STORE_SLOTS);
         if (!storeAgain && store.isPresent()) {
             SlotStore slots = store.get();
-            context.steps().run(Step.STORE_SLOTS, () -> report(slots.storeProgress()));
+            context.steps().run(GenerationStep.STORE_SLOTS, () -> report(slots.storeProgress()));
         }
     }
 
@@ -68,9 +70,10 @@ final class SlotSync {
     }
 
     private void fetchWal() {
-        if (olderWal.isPresent() && context.canStart(Step.FETCH_OLDER_WAL)) {
+        if (olderWal.isPresent() && context.canStart(GenerationStep.FETCH_OLDER_WAL)) {
             IoSupplier<OlderWal> older = olderWal.get();
-            context.steps().run(Step.FETCH_OLDER_WAL, () -> older.get().provide());
+            context.steps()
+                    .run(GenerationStep.FETCH_OLDER_WAL, () -> older.get().provide());
         }
     }
 
@@ -79,7 +82,7 @@ final class SlotSync {
     }
 
     /** The timer repeats a round, and a consumer that still waits repeats its request. */
-    void onFailed(Step step, String reason) {
+    void onFailed(GenerationStep step, String reason) {
         if (context.isServing()) {
             server.resumeBackends();
             context.log()

@@ -1,8 +1,13 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.Follower;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.compute.spec.WalProvider;
+import io.spg99.postgres.PostgresProcess;
+import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -53,9 +58,9 @@ final class Standby {
         from = Optional.of(fetched);
         follower.stream(fetched);
         node.files().prewarmStandby(spec);
-        context.steps().start(Step.LAUNCH, () -> {
+        context.steps().start(GenerationStep.LAUNCH, () -> {
             int port = node.freePort();
-            return new StepResult.Launched(follower.launch(fetched, port, Map.of()), port);
+            return new GenerationStepResult.Launched(follower.launch(fetched, port, Map.of()), port);
         });
         context.timers().startTimerWithFixedDelay(Timer.REPORT_REPLAY, REPORT_INTERVAL);
     }
@@ -122,7 +127,7 @@ final class Standby {
         }
         context.steps()
                 .run(
-                        Step.TAKE_OVER,
+                        GenerationStep.TAKE_OVER,
                         () -> node.standbyLauncher().takeOver(spec, followed, end, follower, hasAll, process));
     }
 

@@ -1,8 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.server.FollowerSession;
 import io.spg99.compute.slot.StandbySlots;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,7 +1,10 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.server.Follower;
+import io.spg99.compute.server.GenerationFiles;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -69,26 +72,26 @@ final class StandbyUpkeep {
     }
 
     private void poll(boolean movesSlots) {
-        Steps steps = context.steps();
-        if (steps.isRunning(Step.POLL_REPLAY)) {
+        GenerationSteps steps = context.steps();
+        if (steps.isRunning(GenerationStep.POLL_REPLAY)) {
             return;
         }
         Optional<WriterAddress> server = follower.readableAt();
         if (server.isPresent()) {
-            steps.run(Step.POLL_REPLAY, Follower.THREADS, () -> monitor.poll(server.get(), movesSlots));
+            steps.run(GenerationStep.POLL_REPLAY, Follower.THREADS, () -> monitor.poll(server.get(), movesSlots));
         } else if (follower.refusesSessions()) {
             steps.run(
-                    Step.POLL_REPLAY,
+                    GenerationStep.POLL_REPLAY,
                     Follower.THREADS,
                     () -> follower.replayedWhileRefusing().ifPresent(monitor::onAnswer));
         }
     }
 
     private void keepSnapshot() {
-        if (!context.steps().isRunning(Step.KEEP_SNAPSHOT)) {
+        if (!context.steps().isRunning(GenerationStep.KEEP_SNAPSHOT)) {
             Lsn newest = published;
             Lsn position = replayed();
-            lastSwitch = context.steps().run(Step.KEEP_SNAPSHOT, Follower.THREADS, () -> {
+            lastSwitch = context.steps().run(GenerationStep.KEEP_SNAPSHOT, Follower.THREADS, () -> {
                 follower.measure();
                 follower.renewHold();
                 follower.advanceSnapshot(newest, position);

@@ -2,7 +2,13 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.role.ServerRoles;
-import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.Follower;
+import io.spg99.compute.server.Prefetch;
+import io.spg99.compute.server.ServerProvisioner;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
@@ -38,7 +44,7 @@ final class Startup {
     private Optional<Prefetch<Estate>> shutdownState = Optional.empty();
 
     /** Completes when all files but the WAL are written; empty until the directory exists. */
-    private Optional<CompletableFuture<StepResult>> dataFiles = Optional.empty();
+    private Optional<CompletableFuture<GenerationStepResult>> dataFiles = Optional.empty();
 
     private int port;
     private boolean mustConfigureAgain;
@@ -92,21 +98,21 @@ final class Startup {
         Instant began = context.now();
         context.steps()
                 .start(
-                        Step.IMAGE,
-                        () -> new StepResult.Provisioned(
+                        GenerationStep.IMAGE,
+                        () -> new GenerationStepResult.Provisioned(
                                 spec.standby()
                                         ? node.provisioner().provision(spec, node::freePort, follower::holdSnapshot)
                                         : node.provisioner().provision(spec, node::freePort, mayTakeSpare),
                                 Duration.between(began, node.clock().instant())));
     }
 
-    void onProvisioned(StepResult.Provisioned provisioned) {
+    void onProvisioned(GenerationStepResult.Provisioned provisioned) {
         ServerProvisioner.Directory directory = provisioned.directory();
         recordPhase("image", provisioned.took());
         port = directory.port();
         server.openRoles();
         dataFiles = Optional.of(context.steps()
-                .run(Step.FILES, () -> node.files().writeDataFiles(spec, directory.files())));
+                .run(GenerationStep.FILES, () -> node.files().writeDataFiles(spec, directory.files())));
         fetchWalIfPossible();
     }
 
@@ -118,9 +124,9 @@ final class Startup {
         if (dataFiles.isPresent() && recovery.isPresent()) {
             Recovery target = follower.includingSnapshot(recovery.get());
             recoverTo(target);
-            CompletableFuture<StepResult> written = dataFiles.get();
+            CompletableFuture<GenerationStepResult> written = dataFiles.get();
             Prefetch<Estate> state = shutdownState.orElseThrow();
-            context.steps().run(Step.WAL, () -> node.files().fetchWal(spec, target, state, written));
+            context.steps().run(GenerationStep.WAL, () -> node.files().fetchWal(spec, target, state, written));
         }
     }
 
@@ -136,7 +142,7 @@ final class Startup {
         recoverTo(end);
     }
 
-    void onLaunched(StepResult.Launched launched) {
+    void onLaunched(GenerationStepResult.Launched launched) {
         port = launched.port();
         PostgresProcess process = launched.process();
         if (!server.isCurrent(process.pid())) {
@@ -165,9 +171,9 @@ final class Startup {
     void verify() {
         Recovery target = recovery();
         int listening = port;
-        context.steps().start(Step.VERIFY, () -> {
+        context.steps().start(GenerationStep.VERIFY, () -> {
             node.files().verifyHistory(spec, target);
-            return new StepResult.Verified(node.launcher().address(spec, listening));
+            return new GenerationStepResult.Verified(node.launcher().address(spec, listening));
         });
     }
 
@@ -187,18 +193,18 @@ final class Startup {
         boolean managed = needsConfiguration();
         ServerRoles roles = server.roles();
         Instant began = context.now();
-        context.steps().start(Step.CONFIGURE, () -> {
+        context.steps().start(GenerationStep.CONFIGURE, () -> {
             boolean complete = !managed
                     || node.queries().configure(spec, address, node.files().walHold(spec));
             if (switchSegment) {
                 node.queries().switchWalSegment(address);
             }
             roles.serve(address.socket().orElseThrow());
-            return new StepResult.Configured(complete, Duration.between(began, context.now()));
+            return new GenerationStepResult.Configured(complete, Duration.between(began, context.now()));
         });
     }
 
-    void onConfigured(StepResult.Configured configured) {
+    void onConfigured(GenerationStepResult.Configured configured) {
         mustConfigureAgain = !configured.complete();
     }
 
@@ -224,9 +230,9 @@ final class Startup {
             notifyWhenReady(held.get());
             return;
         }
-        context.steps().start(Step.LAUNCH, () -> {
+        context.steps().start(GenerationStep.LAUNCH, () -> {
             int free = node.freePort();
-            return new StepResult.Launched(node.launcher().launch(spec, target, free), free);
+            return new GenerationStepResult.Launched(node.launcher().launch(spec, target, free), free);
         });
     }
 

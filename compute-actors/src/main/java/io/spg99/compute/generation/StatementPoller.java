@@ -1,6 +1,9 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.AgentQueries;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -67,7 +70,7 @@ final class StatementPoller {
     void poll(List<String> cancel) {
         toCancel.addAll(cancel);
         pollRequested = true;
-        if (context.canStart(Step.STATEMENTS)) {
+        if (context.canStart(GenerationStep.STATEMENTS)) {
             used = false;
             List<String> ids = toCancel.stream().limit(BATCH_SIZE).toList();
             ids.forEach(toCancel::remove);
@@ -75,8 +78,9 @@ final class StatementPoller {
             WriterAddress address = server.address();
             context.steps()
                     .start(
-                            Step.STATEMENTS,
-                            () -> new StepResult.StatementsPolled(node.queries().pollStatements(watch, address, ids)));
+                            GenerationStep.STATEMENTS,
+                            () -> new GenerationStepResult.StatementsPolled(
+                                    node.queries().pollStatements(watch, address, ids)));
         }
     }
 

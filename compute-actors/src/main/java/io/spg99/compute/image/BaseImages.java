@@ -1,25 +1,25 @@
 package io.spg99.compute.image;
 
 import io.spg99.base.file.DurableFiles;
+import io.spg99.base.file.FileTree;
+import io.spg99.base.file.Prepared;
+import io.spg99.base.thread.Lull;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.PgControl;
+import io.spg99.postgres.PgWalDirectory;
+import io.spg99.postgres.PostgresBinaries;
+import io.spg99.postgres.PostgresBuilds;
+import io.spg99.postgres.PostgresProcess;
+import io.spg99.postgres.Programs;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.PostgresDirectory;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.file.Prepared;
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.postgres.MissingBuildException;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.PgControl;
-import io.spg99.storage.postgres.PgWalDirectory;
-import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.postgres.PostgresBuilds;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.postgres.WalFiles;
-import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.snapshot.DataDirectory;
-import io.spg99.storage.thread.Lull;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -302,7 +302,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
             @Override
             public void begin(Path pgdata) throws IOException {
-                DataDirectory.requireBeginningWith(files(image), base);
+                PostgresDirectory.requireBeginningWith(files(image), base);
                 materialize(image, base, pgdata);
             }
 
@@ -352,7 +352,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 // Landlock's rule follows the inode, so a process that has outlived its server keeps only the old one.
                 user.createPrivateDirectory(spare);
                 FileTree.moveContents(pgdata, spare);
-                new DataDirectory(spare).putBackDatabases();
+                new PostgresDirectory(spare).putBackDatabases();
                 FileTree.restore(cached.files(), spare);
                 // The newest spare is used first, so that the others stay unused and expire.
                 cached.spares().addFirst(spare);

@@ -1,7 +1,7 @@
 package io.spg99.compute.image;
 
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WalSink;
-import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;

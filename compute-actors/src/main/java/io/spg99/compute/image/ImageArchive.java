@@ -1,7 +1,7 @@
 package io.spg99.compute.image;
 
 import io.spg99.base.file.DurableFiles;
-import io.spg99.storage.snapshot.CheckedZstd;
+import io.spg99.snapshot.codec.CheckedZstd;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,15 +1,15 @@
 package io.spg99.compute.image;
 
+import io.spg99.base.file.FileTree;
 import io.spg99.base.text.Digests;
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.PgControl;
-import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.postgres.WalFiles;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.PgControl;
+import io.spg99.postgres.PostgresBinaries;
+import io.spg99.postgres.PostgresProcess;
+import io.spg99.postgres.Programs;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WriterNames;
-import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +63,7 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
      */
     private static final List<String> IN_TEMPLATE1 = List.of(
             // Before any ordinary object: its object ids are below 16384, and pg_dump leaves it out.
-            "CREATE EXTENSION " + Extension.NAME,
+            "CREATE EXTENSION " + Spg99Extension.NAME,
             "CREATE DATABASE " + BaseImages.USER_DATABASE + " TEMPLATE template1",
             "CREATE DATABASE \"" + BaseImages.AGENT_DATABASE + "\" TEMPLATE template0",
             "DROP DATABASE postgres");
@@ -100,14 +100,14 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
     /** Makes the data directory that pg_upgrade fills. pg_upgrade creates each database from its template0. */
     void buildUpgradeTarget(Path pgdata) throws IOException {
         initdb(pgdata);
-        Extension.install(binaries);
+        Spg99Extension.install(binaries);
         // pg_upgrade replaces the status of all transactions, so no row may depend on it.
-        singleUser(pgdata, "template0", List.of("CREATE EXTENSION " + Extension.NAME, "VACUUM FREEZE"));
+        singleUser(pgdata, "template0", List.of("CREATE EXTENSION " + Spg99Extension.NAME, "VACUUM FREEZE"));
     }
 
     private ImageInfo runPrograms(String key, Path pgdata) throws IOException {
         initdb(pgdata);
-        Extension.install(binaries);
+        Spg99Extension.install(binaries);
         singleUser(pgdata, "template1", IN_TEMPLATE1);
         singleUser(pgdata, BaseImages.AGENT_DATABASE, IN_AGENT_DATABASE);
         ImageInfo info = inspect(key, pgdata);
@@ -129,7 +129,8 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
 
     /** What images are made of, beside PostgreSQL: those with the same are the same. */
     static String fingerprint() throws IOException {
-        String all = List.of(INITDB, SETTINGS, IN_TEMPLATE1, IN_AGENT_DATABASE, RELATION_CACHE, Extension.contents())
+        String all = List.of(
+                        INITDB, SETTINGS, IN_TEMPLATE1, IN_AGENT_DATABASE, RELATION_CACHE, Spg99Extension.contents())
                 .toString();
         byte[] hash = Digests.sha256().digest(all.getBytes(StandardCharsets.UTF_8));
         return HexFormat.of().formatHex(hash, 0, 8);

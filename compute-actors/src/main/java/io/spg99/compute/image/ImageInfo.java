@@ -1,7 +1,7 @@
 package io.spg99.compute.image;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
 
 /**

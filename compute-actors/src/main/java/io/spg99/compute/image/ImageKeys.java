@@ -1,6 +1,6 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.postgres.PostgresMajor;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -4,8 +4,8 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.spg99.storage.readthrough.ReadThroughFigures;
-import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.RelationFile;
 import java.util.function.ToLongFunction;
 
 /** The metrics {@code spg99_read_through_…}, summed over a node's caches. Counters are in blocks of 8 kB. */

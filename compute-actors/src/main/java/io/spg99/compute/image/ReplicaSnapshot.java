@@ -1,10 +1,10 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.SnapshotHold;
-import io.spg99.storage.snapshot.SnapshotStore;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.base.time.ClusterClock;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.Manifest;
+import io.spg99.snapshot.SnapshotStore;
+import io.spg99.snapshot.retention.SnapshotHold;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

@@ -1,12 +1,12 @@
 package io.spg99.compute.image;
 
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.codec.CheckedZstd;
+import io.spg99.snapshot.pages.PageKeys;
+import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.pages.PageKeys;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.snapshot.CheckedZstd;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.ByteArrayOutputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;

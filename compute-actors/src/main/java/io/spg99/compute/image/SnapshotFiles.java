@@ -1,20 +1,20 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.confinement.AllowedPaths;
-import io.spg99.storage.pages.PageSource;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.PgControl;
-import io.spg99.storage.postgres.PgWalDirectory;
-import io.spg99.storage.postgres.PostgresBuilds;
-import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.PgControl;
+import io.spg99.postgres.PgWalDirectory;
+import io.spg99.postgres.PostgresBuilds;
+import io.spg99.postgres.confinement.AllowedPaths;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.IndexCache;
+import io.spg99.snapshot.Manifest;
+import io.spg99.snapshot.PostgresDirectory;
+import io.spg99.snapshot.SnapshotReader;
+import io.spg99.snapshot.SnapshotStore;
+import io.spg99.snapshot.pages.PageSource;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.snapshot.DataDirectory;
-import io.spg99.storage.snapshot.IndexCache;
-import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.SnapshotReader;
-import io.spg99.storage.snapshot.SnapshotStore;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -36,7 +36,7 @@ public final class SnapshotFiles implements StartFiles {
     private final IndexCache indexes = new IndexCache();
 
     /** Of base images, which never change. */
-    private final Map<String, DataDirectory.Content> contents = new ConcurrentHashMap<>();
+    private final Map<String, PostgresDirectory.Content> contents = new ConcurrentHashMap<>();
 
     public SnapshotFiles(
             BaseImages images,
@@ -104,9 +104,9 @@ public final class SnapshotFiles implements StartFiles {
         }
         Path files = images.files(image);
         if (newest.isEmpty()) {
-            DataDirectory.requireBeginningWith(files, base);
+            PostgresDirectory.requireBeginningWith(files, base);
         }
-        DataDirectory.Content content = content(image, files);
+        PostgresDirectory.Content content = content(image, files);
         // A timeline without one begins with its image, which is a snapshot that needs no layer.
         return newest.orElseGet(() -> content.imageManifest(image, base));
     }
@@ -121,7 +121,7 @@ public final class SnapshotFiles implements StartFiles {
             throws IOException {
         String image = manifest.image();
         Path files = images.files(image);
-        DataDirectory.Content content = content(image, files);
+        PostgresDirectory.Content content = content(image, files);
         SnapshotStore store = start.store();
         SnapshotReader reader = new SnapshotReader(store, manifest, files);
         return new Chosen() {
@@ -134,13 +134,13 @@ public final class SnapshotFiles implements StartFiles {
             public void begin(Path pgdata) throws IOException {
                 images.materialize(image, base, pgdata);
                 if (start.snapshot().isPresent()) {
-                    new DataDirectory(pgdata).writeControl(reader, user);
+                    new PostgresDirectory(pgdata).writeControl(reader, user);
                 }
             }
 
             @Override
             public void lay(Path pgdata) throws IOException {
-                DataDirectory.Content held = ThinImage.heldBy(pgdata, content);
+                PostgresDirectory.Content held = ThinImage.heldBy(pgdata, content);
                 caches.start(start, pages, reader, generation, cacheLimit, held, pgdata);
                 if (!replica) {
                     caches.assignToGeneration(pgdata);
@@ -156,10 +156,10 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     /** A thousand files are looked at once, not at every start. */
-    private DataDirectory.Content content(String image, Path files) throws IOException {
-        DataDirectory.Content known = contents.get(image);
+    private PostgresDirectory.Content content(String image, Path files) throws IOException {
+        PostgresDirectory.Content known = contents.get(image);
         if (known == null) {
-            known = new DataDirectory(files).content();
+            known = new PostgresDirectory(files).content();
             contents.put(image, known);
         }
         return known;

@@ -1,14 +1,14 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.confinement.AllowedPaths;
-import io.spg99.storage.postgres.MissingBuildException;
-import io.spg99.storage.postgres.PgWalDirectory;
-import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.postgres.PostgresBuilds;
-import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.PgWalDirectory;
+import io.spg99.postgres.PostgresBinaries;
+import io.spg99.postgres.PostgresBuilds;
+import io.spg99.postgres.confinement.AllowedPaths;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -117,7 +117,7 @@ public interface StartFiles {
 
     /**
      * @param bytes            above which blocks are evicted now
-     * @param evictedNearShare see {@link io.spg99.storage.readthrough.ReadThrough#evictedNearShare}
+     * @param evictedNearShare see {@link io.spg99.snapshot.readthrough.ReadThrough#evictedNearShare}
      */
     record CacheLimit(long bytes, long evictedNearShare) {}
 

@@ -1,8 +1,8 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.snapshot.DataDirectory;
+import io.spg99.postgres.OsUser;
+import io.spg99.snapshot.PostgresDirectory;
+import io.spg99.snapshot.readthrough.RelationFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,13 +58,13 @@ record ThinImage(List<String> directories, Map<String, byte[]> files) {
     }
 
     /** What a directory that was laid out, thin or whole, holds of its image. */
-    static DataDirectory.Content heldBy(Path directory, DataDirectory.Content image) {
+    static PostgresDirectory.Content heldBy(Path directory, PostgresDirectory.Content image) {
         if (!isThin(directory)) {
             return image;
         }
-        Map<String, DataDirectory.Stamp> held = new TreeMap<>(image.files());
+        Map<String, PostgresDirectory.Stamp> held = new TreeMap<>(image.files());
         held.keySet().removeIf(ThinImage::isRelation);
-        return new DataDirectory.Content(image.directories(), held);
+        return new PostgresDirectory.Content(image.directories(), held);
     }
 
     private static boolean isRelation(String name) {

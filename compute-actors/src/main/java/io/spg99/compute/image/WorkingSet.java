@@ -1,10 +1,10 @@
 package io.spg99.compute.image;
 
-import io.spg99.storage.pages.HotBlocks;
-import io.spg99.storage.readthrough.BlockRange;
-import io.spg99.storage.readthrough.ReadThrough;
-import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.thread.Blocking;
+import io.spg99.base.thread.Blocking;
+import io.spg99.snapshot.pages.HotBlocks;
+import io.spg99.snapshot.readthrough.BlockRange;
+import io.spg99.snapshot.readthrough.ReadThrough;
+import io.spg99.snapshot.readthrough.RelationFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,8 +1,8 @@
 package io.spg99.compute.job;
 
+import io.spg99.base.file.ClassPathText;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
-import io.spg99.storage.file.ClassPathText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;

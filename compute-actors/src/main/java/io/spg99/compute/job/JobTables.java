@@ -2,11 +2,11 @@ package io.spg99.compute.job;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.log.ShownText;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
 import io.spg99.storage.agent.StoppedBackends;
-import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.spg99.compute.limit;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.spg99.storage.postgres.OsUser;
+import io.spg99.postgres.OsUser;
 import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;

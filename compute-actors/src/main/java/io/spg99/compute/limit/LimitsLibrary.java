@@ -1,8 +1,8 @@
 package io.spg99.compute.limit;
 
-import io.spg99.storage.postgres.NativeLibrary;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.postgres.NativeLibrary;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,7 +1,7 @@
 package io.spg99.compute.log;
 
-import io.spg99.storage.postgres.PostgresMajor;
-import io.spg99.storage.time.ClusterClock;
+import io.spg99.base.time.ClusterClock;
+import io.spg99.postgres.PostgresMajor;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 package io.spg99.compute.replica;
 
+import io.spg99.base.message.MessageBounds;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.log.LogLine;
-import io.spg99.storage.message.MessageBounds;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;

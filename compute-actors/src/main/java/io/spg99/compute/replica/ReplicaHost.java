@@ -2,9 +2,9 @@ package io.spg99.compute.replica;
 
 import io.spg99.base.actor.WireNames;
 import io.spg99.compute.ComputeMessage;
-import io.spg99.compute.generation.ComputeNode;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;

@@ -1,10 +1,10 @@
 package io.spg99.compute.replica;
 
 import io.spg99.compute.capacity.Urgency;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.PeerNodes;
-import io.spg99.compute.generation.RoomHints;
 import io.spg99.compute.image.ImageKeys;
+import io.spg99.compute.placement.PeerNodes;
+import io.spg99.compute.placement.RoomHints;
+import io.spg99.compute.spec.GenerationSpec;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;

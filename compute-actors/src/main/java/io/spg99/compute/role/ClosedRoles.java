@@ -1,8 +1,8 @@
 package io.spg99.compute.role;
 
 import static io.spg99.base.text.Quoting.literal;
-import static io.spg99.storage.agent.Statements.column;
-import static io.spg99.storage.agent.Statements.execute;
+import static io.spg99.storage.agent.AgentStatements.column;
+import static io.spg99.storage.agent.AgentStatements.execute;
 
 import io.spg99.storage.agent.RoleLogin;
 import java.sql.Connection;

@@ -1,12 +1,12 @@
 package io.spg99.compute.role;
 
 import static io.spg99.base.text.Quoting.literal;
-import static io.spg99.storage.agent.Statements.column;
-import static io.spg99.storage.agent.Statements.execute;
+import static io.spg99.storage.agent.AgentStatements.column;
+import static io.spg99.storage.agent.AgentStatements.execute;
 
 import io.spg99.compute.role.RoleRules.Kind;
+import io.spg99.storage.agent.AgentStatements;
 import io.spg99.storage.agent.RoleLogin;
-import io.spg99.storage.agent.Statements;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -103,7 +103,7 @@ final class LocalRoles {
         LocalRoles local = new LocalRoles();
         local.hasTable = RoleLogin.hasMarks(agent);
         if (local.hasTable) {
-            Statements.rows(
+            AgentStatements.rows(
                             agent,
                             "SELECT role, id, agreed FROM " + RoleLogin.MARKS,
                             row -> Map.entry(

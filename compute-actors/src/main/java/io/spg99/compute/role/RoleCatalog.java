@@ -17,7 +17,7 @@ public interface RoleCatalog {
      * @param newOwner the ID of the role that is to own a new database
      */
     record Status(
-            Sharing sharing,
+            SharingLevel sharing,
             boolean keepsOwn,
             boolean isolated,
             String version,

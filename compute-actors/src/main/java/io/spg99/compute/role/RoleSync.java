@@ -56,7 +56,7 @@ final class RoleSync {
         this.wanted = wanted;
     }
 
-    Sharing sharing() {
+    SharingLevel sharing() {
         return wanted.status().sharing();
     }
 
@@ -158,7 +158,7 @@ final class RoleSync {
     }
 
     private void add(List<String> names, Changes changes) throws IOException, SQLException {
-        boolean all = sharing() == Sharing.ALL;
+        boolean all = sharing() == SharingLevel.ALL;
         Set<String> nameless = withoutTheirNames();
         Set<String> taken = new HashSet<>();
         for (SharedRole role : wanted.roles()) {
@@ -197,7 +197,7 @@ final class RoleSync {
                 return;
             }
             if (!local.roles().containsKey(oid)) {
-                boolean everywhere = role.way() == SharedRole.Way.FIRST || sharing() == Sharing.ALL;
+                boolean everywhere = role.way() == SharedRole.Way.FIRST || sharing() == SharingLevel.ALL;
                 (everywhere ? changes.dropped() : changes.left()).add(role.id());
                 return;
             }

@@ -6,9 +6,9 @@ import io.spg99.compute.role.RoleCatalog.Status;
 import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRoles.Request;
 import io.spg99.compute.role.SharedRoles.Server;
+import io.spg99.postgres.OsUser;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.StoppedBackends;
-import io.spg99.storage.postgres.OsUser;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ public final class ServerRoles {
     private volatile CompletableFuture<?> asked = CompletableFuture.completedFuture(true);
 
     /** Empty until the catalog has answered. */
-    private volatile Optional<Sharing> sharing = Optional.empty();
+    private volatile Optional<SharingLevel> sharing = Optional.empty();
 
     /** Whether the catalog may have something that the server lacks. Guarded by this, as the socket is. */
     private boolean outdated;
@@ -84,7 +84,7 @@ public final class ServerRoles {
     }
 
     boolean sharesNothing() {
-        return sharing.equals(Optional.of(Sharing.NOTHING));
+        return sharing.equals(Optional.of(SharingLevel.NOTHING));
     }
 
     void ask(Executor blocking) {
@@ -98,7 +98,8 @@ public final class ServerRoles {
         unanswered = answer.isEmpty();
         Optional<Status> status = answer.map(all -> all.get(server.databaseId()));
         try {
-            tellLibraries(status.map(Status::sharing).orElse(answer.isPresent() ? Sharing.NOTHING : Sharing.REPORTS));
+            tellLibraries(status.map(Status::sharing)
+                    .orElse(answer.isPresent() ? SharingLevel.NOTHING : SharingLevel.REPORTS));
             status.ifPresent(this::learn);
         } catch (IOException e) {
             LOG.info(
@@ -225,7 +226,10 @@ public final class ServerRoles {
             sync.renewLogins();
             sync.publish(request);
             // The catalog says the same once it has that owner's name.
-            tellLibraries(sync.sharing() == Sharing.NOTHING && hasOtherOwner(agent) ? Sharing.REPORTS : sync.sharing());
+            tellLibraries(
+                    sync.sharing() == SharingLevel.NOTHING && hasOtherOwner(agent)
+                            ? SharingLevel.REPORTS
+                            : sync.sharing());
             return apply(agent, sync);
         } catch (IOException | SQLException e) {
             setOutdated(true);
@@ -283,12 +287,12 @@ public final class ServerRoles {
         outdated = now;
     }
 
-    private void tellLibraries(Sharing now) throws IOException {
+    private void tellLibraries(SharingLevel now) throws IOException {
         if (sharing.equals(Optional.of(now))) {
             return;
         }
         Path file = server.pgdata().resolve("spg99_sharing");
-        if (now == Sharing.NOTHING) {
+        if (now == SharingLevel.NOTHING) {
             Files.deleteIfExists(file);
         } else {
             Path incomplete = file.resolveSibling("spg99_incomplete_sharing");

@@ -1,6 +1,6 @@
 package io.spg99.compute.role;
 
-import io.spg99.storage.postgres.OsUser;
+import io.spg99.postgres.OsUser;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.spg99.compute.sibling;
 
-import io.spg99.storage.postgres.OsUser;
+import io.spg99.postgres.OsUser;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

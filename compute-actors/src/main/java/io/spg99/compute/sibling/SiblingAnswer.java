@@ -1,6 +1,6 @@
 package io.spg99.compute.sibling;
 
-import io.spg99.storage.message.MessageBounds;
+import io.spg99.base.message.MessageBounds;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,12 +1,12 @@
 package io.spg99.compute.slot;
 
+import io.spg99.base.file.FileTree;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

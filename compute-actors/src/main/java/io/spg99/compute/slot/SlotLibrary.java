@@ -1,8 +1,8 @@
 package io.spg99.compute.slot;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.postgres.NativeLibrary;
-import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.base.file.FileTree;
+import io.spg99.postgres.NativeLibrary;
+import io.spg99.postgres.PostgresBinaries;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.spg99.compute.slot;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.util.List;
 import java.util.Map;
 

@@ -1,8 +1,8 @@
 package io.spg99.compute.slot;
 
+import io.spg99.base.file.ClassPathText;
 import io.spg99.base.text.Quoting;
-import io.spg99.storage.file.ClassPathText;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,7 +1,7 @@
 package io.spg99.compute.slot;
 
-import io.spg99.storage.snapshot.WalHold;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.retention.WalHold;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -2,10 +2,10 @@ package io.spg99.compute.slot;
 
 import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.slot.SlotSession.Live;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.retention.WalHold;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.snapshot.WalHold;
-import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -1,7 +1,7 @@
 package io.spg99.compute.slot;
 
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WriterNames;
-import io.spg99.storage.wal.Lsn;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
@@ -40,7 +40,7 @@ public final class StandbySlots {
                 return false;
             }
             keeper = Lsn.max(keeper, Lsn.min(needed, new Lsn(Math.max(0, replayed.value() - keeperDistance))));
-            move(agent, Keeper.NAME, keeper);
+            move(agent, KeeperSlot.NAME, keeper);
         }
         handled = replayed;
         return true;

@@ -1,6 +1,6 @@
 package io.spg99.compute.source;
 
-import io.spg99.storage.socket.PortRange;
+import io.spg99.base.socket.PortRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

@@ -2,12 +2,12 @@ package io.spg99.compute.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.base.socket.ChannelLimit;
+import io.spg99.base.socket.UnixSocket;
 import io.spg99.compute.source.SourcePolicy.Purpose;
 import io.spg99.compute.source.SourcePolicy.Source;
+import io.spg99.postgres.OsUser;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.socket.ChannelLimit;
-import io.spg99.storage.socket.UnixSocket;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

@@ -1,6 +1,6 @@
 package io.spg99.compute.statement;
 
-import io.spg99.storage.message.MessageBounds;
+import io.spg99.base.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

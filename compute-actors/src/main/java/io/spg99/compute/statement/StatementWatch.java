@@ -1,7 +1,7 @@
 package io.spg99.compute.statement;
 
 import io.spg99.compute.log.ShownText;
-import io.spg99.storage.agent.Statements;
+import io.spg99.storage.agent.AgentStatements;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -152,9 +152,9 @@ public final class StatementWatch {
     }
 
     private static void ensureView(Connection connection) throws SQLException {
-        if (Statements.column(connection, "SELECT 1 WHERE to_regclass('" + VIEW + "') IS NOT NULL")
+        if (AgentStatements.column(connection, "SELECT 1 WHERE to_regclass('" + VIEW + "') IS NOT NULL")
                 .isEmpty()) {
-            Statements.execute(connection, "CREATE EXTENSION IF NOT EXISTS pg_stat_statements SCHEMA public");
+            AgentStatements.execute(connection, "CREATE EXTENSION IF NOT EXISTS pg_stat_statements SCHEMA public");
         }
     }
 

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 class MemoryLedgerTest {
 
     private static final long MIB = 1 << 20;
-    private static final Need L1 = new Need(512 * MIB, 32 * MIB);
-    private static final Need L3 = new Need(2048 * MIB, 256 * MIB);
+    private static final MemoryNeed L1 = new MemoryNeed(512 * MIB, 32 * MIB);
+    private static final MemoryNeed L3 = new MemoryNeed(2048 * MIB, 256 * MIB);
     private static final Duration IDLE = Duration.ofSeconds(10);
 
     private Instant now = Instant.parse("2026-12-30T10:00:00Z");
@@ -33,20 +33,20 @@ class MemoryLedgerTest {
         ledger.use(new CapacitySettings(1000 * MIB, false, IDLE));
     }
 
-    private Charge wake(Need need) {
+    private MemoryCharge wake(MemoryNeed need) {
         now = now.plusMillis(1);
         return ledger.request(Optional.empty(), need, Urgency.WAKE, now);
     }
 
-    private static boolean runs(Charge charge) {
+    private static boolean runs(MemoryCharge charge) {
         return charge.admission().isDone();
     }
 
-    private Charge writer(String name, long mebibytes) {
-        Charge charge = wake(L1);
+    private MemoryCharge writer(String name, long mebibytes) {
+        MemoryCharge charge = wake(L1);
         charge.belongsTo(name);
         assertTrue(runs(charge), name);
-        charge.serves(new Relief() {
+        charge.serves(new MemoryRelief() {
             @Override
             public void sleep() {
                 asked.add("sleep " + name);
@@ -66,7 +66,7 @@ class MemoryLedgerTest {
         return charge;
     }
 
-    private static void use(Charge charge, long mebibytes) {
+    private static void use(MemoryCharge charge, long mebibytes) {
         for (int sample = 0; sample < 3; sample++) {
             charge.measured(mebibytes * MIB - charge.need.shared());
         }
@@ -79,7 +79,7 @@ class MemoryLedgerTest {
 
     @Test
     void wakesAreChargedAQuarterOfTheirProfileUntilTheyAreMeasured() {
-        List<Charge> wakes = Stream.generate(() -> wake(L1)).limit(9).toList();
+        List<MemoryCharge> wakes = Stream.generate(() -> wake(L1)).limit(9).toList();
         assertEquals(7, wakes.stream().filter(MemoryLedgerTest::runs).count());
         assertEquals(new Room(1000 * MIB, 7 * 128 * MIB, 0, 2), ledger.room());
 
@@ -103,9 +103,10 @@ class MemoryLedgerTest {
 
     @Test
     void lostWritersComeFirstThenWakesByAgeThenGrowth() {
-        Charge full = writer("full", 1000);
+        MemoryCharge full = writer("full", 1000);
         List<String> order = new ArrayList<>();
-        BiConsumer<String, Charge> note = (name, charge) -> charge.admission().thenRun(() -> order.add(name));
+        BiConsumer<String, MemoryCharge> note =
+                (name, charge) -> charge.admission().thenRun(() -> order.add(name));
         note.accept("growth", ledger.request(Optional.empty(), L1, Urgency.GROWTH, now.minusSeconds(9)));
         note.accept("late", ledger.request(Optional.empty(), L1, Urgency.WAKE, now));
         note.accept("early", ledger.request(Optional.empty(), L1, Urgency.WAKE, now.minusSeconds(5)));
@@ -128,9 +129,9 @@ class MemoryLedgerTest {
 
     @Test
     void aFullNodeStopsOnlyAsManyAsItMustAndTheLongestIdleFirst() {
-        Charge recent = writer("recent", 100);
-        Charge oldest = writer("oldest", 100);
-        Charge older = writer("older", 100);
+        MemoryCharge recent = writer("recent", 100);
+        MemoryCharge oldest = writer("oldest", 100);
+        MemoryCharge older = writer("older", 100);
         writer("never", 590).lastUsed(Optional.empty());
         oldest.lastUsed(Optional.of(now.minusSeconds(60)));
         older.lastUsed(Optional.of(now.minusSeconds(30)));
@@ -138,7 +139,7 @@ class MemoryLedgerTest {
         assertEquals(310 * MIB, ledger.room().left());
         assertEquals(List.of(), asked);
 
-        Charge wake = wake(L1);
+        MemoryCharge wake = wake(L1);
         oldest.ends();
         older.ends();
         pass(Duration.ofSeconds(5));
@@ -178,9 +179,9 @@ class MemoryLedgerTest {
     @Test
     void aLargeWakeKeepsItsPlaceOnlyIfItCanGetRoom() {
         writer("busy", 300);
-        Charge other = writer("other", 300);
-        Charge large = wake(L3);
-        Charge small = wake(L1);
+        MemoryCharge other = writer("other", 300);
+        MemoryCharge large = wake(L3);
+        MemoryCharge small = wake(L1);
         assertTrue(runs(small));
         small.release();
 
@@ -193,7 +194,7 @@ class MemoryLedgerTest {
     @Test
     void anOutgrownNodeMovesOneWriterAtATimeAndTriesAnotherIfItStays() {
         writer("smaller", 300);
-        Charge larger = writer("larger", 400);
+        MemoryCharge larger = writer("larger", 400);
 
         use(larger, 650);
         pass(Duration.ofSeconds(1));
@@ -204,9 +205,9 @@ class MemoryLedgerTest {
         assertEquals(List.of("move smaller 300", "move smaller 300", "move larger 650"), asked);
     }
 
-    private Charge standby(String name, long mebibytes) {
+    private MemoryCharge standby(String name, long mebibytes) {
         now = now.plusMillis(1);
-        Charge charge = ledger.requestStandby(Optional.empty(), name, L1, now);
+        MemoryCharge charge = ledger.requestStandby(Optional.empty(), name, L1, now);
         charge.givesWay(Optional.of(() -> asked.add("end " + name)));
         use(charge, mebibytes);
         return charge;
@@ -216,13 +217,13 @@ class MemoryLedgerTest {
     void aStandbyCountsButGivesWayToAWakeAndNeverToAnotherStandby() {
         writer("busy", 500);
         standby("older", 150);
-        Charge newer = standby("newer", 200);
-        Charge waiting = standby("waiting", 100);
+        MemoryCharge newer = standby("newer", 200);
+        MemoryCharge waiting = standby("waiting", 100);
         assertFalse(runs(waiting));
         assertEquals(new Room(1000 * MIB, 850 * MIB, 350 * MIB, 0), ledger.room());
         assertEquals(List.of(), asked);
 
-        Charge wake = wake(L1);
+        MemoryCharge wake = wake(L1);
         assertEquals(List.of("end newer"), asked);
         newer.release();
 
@@ -231,8 +232,8 @@ class MemoryLedgerTest {
 
     @Test
     void aStandbyGetsTheMemoryOfOtherIdleDatabases_butNeverStopsItsOwn() {
-        Charge other = writer("other", 400);
-        Charge own = writer("own", 450);
+        MemoryCharge other = writer("other", 400);
+        MemoryCharge own = writer("own", 450);
         own.lastUsed(Optional.of(now.minus(IDLE).minus(IDLE)));
 
         standby("own", 100);
@@ -245,11 +246,11 @@ class MemoryLedgerTest {
     @Test
     void anIdleDatabaseIsStoppedBeforeAStandbyAndOneThatTakesOverStays() {
         writer("busy", 500);
-        Charge standby = standby("standby", 150);
-        Charge idle = writer("idle", 200);
+        MemoryCharge standby = standby("standby", 150);
+        MemoryCharge idle = writer("idle", 200);
         idle.lastUsed(Optional.of(now.minus(IDLE)));
 
-        Charge wake = wake(L1);
+        MemoryCharge wake = wake(L1);
         idle.release();
         assertTrue(runs(wake));
         standby.givesWay(Optional.empty());
@@ -261,13 +262,13 @@ class MemoryLedgerTest {
     @Test
     void theMemoryOfACrashedWriterIsKeptForItsSuccessorForAWhile() {
         writer("busy", 700);
-        Charge crashed = writer("crashed", 200);
-        Charge other = wake(L1);
+        MemoryCharge crashed = writer("crashed", 200);
+        MemoryCharge other = wake(L1);
 
         crashed.ends();
         crashed.keepFor("db");
         assertFalse(runs(other));
-        Charge next = ledger.requestWriter(Optional.empty(), "db", L1, Urgency.WAKE, now);
+        MemoryCharge next = ledger.requestWriter(Optional.empty(), "db", L1, Urgency.WAKE, now);
         assertTrue(runs(next));
 
         next.keepFor("db");
@@ -299,17 +300,17 @@ class MemoryLedgerTest {
         assertTrue(ledger.whyNoRoom(L3).contains("more than a compute node has"));
     }
 
-    private Charge wakeOf(String tenant) {
+    private MemoryCharge wakeOf(String tenant) {
         now = now.plusMillis(1);
         return ledger.request(Optional.of(tenant), L1, Urgency.WAKE, now);
     }
 
     /** Returns servers that were used at this moment. */
-    private List<Charge> serversOf(String tenant, int count, long mebibytes) {
-        List<Charge> servers = new ArrayList<>();
+    private List<MemoryCharge> serversOf(String tenant, int count, long mebibytes) {
+        List<MemoryCharge> servers = new ArrayList<>();
         for (int number = 0; number < count; number++) {
             String name = tenant + number;
-            Charge charge = ledger.request(Optional.of(tenant), L1, Urgency.ALWAYS, now);
+            MemoryCharge charge = ledger.request(Optional.of(tenant), L1, Urgency.ALWAYS, now);
             now = now.plusMillis(1);
             charge.serves(() -> asked.add("sleep " + name));
             charge.lastUsed(Optional.of(now));
@@ -323,7 +324,7 @@ class MemoryLedgerTest {
     void aTenantThatHoldsLittleWakesAtOnceOnAFullNode_andStopsNobody() {
         serversOf("loud", 16, 50);
         pass(Duration.ofSeconds(2));
-        Charge loud = wakeOf("loud");
+        MemoryCharge loud = wakeOf("loud");
 
         assertTrue(runs(wakeOf("quiet")));
 
@@ -333,11 +334,11 @@ class MemoryLedgerTest {
 
     @Test
     void whenTheReserveIsUsed_theLargestTenantGivesUpTheServersThatWereUsedLongestAgo() {
-        List<Charge> loud = serversOf("loud", 16, 50);
+        List<MemoryCharge> loud = serversOf("loud", 16, 50);
         serversOf("middle", 3, 50);
         loud.get(0).lastUsed(Optional.empty());
-        Charge more = wakeOf("loud");
-        Charge quiet = wakeOf("quiet");
+        MemoryCharge more = wakeOf("loud");
+        MemoryCharge quiet = wakeOf("quiet");
         assertEquals(List.of(), asked);
 
         pass(Duration.ofSeconds(2));
@@ -354,7 +355,7 @@ class MemoryLedgerTest {
     void nothingIsTakenBackForATenantThatHoldsMuch_orFromOneThatHasOneServer() {
         serversOf("first", 10, 50);
         serversOf("second", 7, 50);
-        Charge second = wakeOf("second");
+        MemoryCharge second = wakeOf("second");
         pass(Duration.ofSeconds(2));
         assertFalse(runs(second));
         assertEquals(List.of(), asked);
@@ -383,13 +384,13 @@ class MemoryLedgerTest {
         assertEquals(5, countAdmitted(() -> ledger.request(Optional.empty(), L1, Urgency.LOST_WRITER, now)));
     }
 
-    private static long countAdmitted(Supplier<Charge> request) {
+    private static long countAdmitted(Supplier<MemoryCharge> request) {
         return Stream.generate(request).takeWhile(MemoryLedgerTest::runs).count();
     }
 
     @Test
     void waitingWakesTakeTurnsByTenant() {
-        Charge full = writer("full", 1000);
+        MemoryCharge full = writer("full", 1000);
         List<String> order = new ArrayList<>();
         for (String name : List.of("a1", "a2", "a3", "b1", "b2", "c1")) {
             wakeOf(name.substring(0, 1)).admission().thenRun(() -> order.add(name));

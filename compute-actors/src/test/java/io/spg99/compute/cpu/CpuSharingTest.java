@@ -99,7 +99,7 @@ class CpuSharingTest {
         assertEquals(Optional.empty(), sharing.heldBack(quiet));
         assertEquals(Duration.ofSeconds(2), sharing.withheld(loud), "the machine had only one more CPU");
 
-        passSeconds((int) Account.IN_USE_FOR.toSeconds());
+        passSeconds((int) CpuAccount.IN_USE_FOR.toSeconds());
         assertEquals(0, limitOf(loud));
         assertEquals(Optional.empty(), sharing.heldBack(loud));
     }
@@ -127,7 +127,7 @@ class CpuSharingTest {
         passSeconds(1);
         assertEquals(1, limitOf(loud));
 
-        passSeconds((int) Account.IN_USE_FOR.toSeconds());
+        passSeconds((int) CpuAccount.IN_USE_FOR.toSeconds());
         assertEquals(0, limitOf(loud));
     }
 

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.readthrough.ReadThroughFigures;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -84,7 +84,7 @@ class DiskSharesTest {
     @Test
     void theReserveOfAnyDiskIsAboveTheSpaceAtWhichASafekeeperLimitsWal() {
         for (long total = 64 * MIB; total < 10_000 * GIB; total += total / 7) {
-            assertTrue(Floors.reserve(total) > Math.min(256 * MIB, total / 4) * 5 / 4, "total=" + total);
+            assertTrue(FreeSpaceFloors.reserve(total) > Math.min(256 * MIB, total / 4) * 5 / 4, "total=" + total);
         }
     }
 

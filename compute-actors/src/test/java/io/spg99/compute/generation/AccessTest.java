@@ -2,23 +2,23 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.tls.TlsIdentity;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.compute.testing.TestPlatform;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.replication.ReplicationTarget;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.safekeeper.WriterNames;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.SafekeeperGroup;
-import io.spg99.testing.TestCa;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
+import io.spg99.testsupport.TestCa;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -185,7 +185,7 @@ class AccessTest {
         TestDatabase database = new TestDatabase(KIT, "app", "tnt_test", "d".repeat(90));
         TestDatabase.Run generation = database.start(2);
         generation.configured();
-        java.nio.file.Path sockets = io.spg99.storage.postgres.OsUser.recorded(
+        java.nio.file.Path sockets = io.spg99.postgres.OsUser.recorded(
                         database.run.resolve(database.id).resolve("2").resolve("spg99_socket_directory"))
                 .orElseThrow();
         assertTrue(java.nio.file.Files.isDirectory(sockets));

@@ -1,6 +1,6 @@
 package io.spg99.compute.generation;
 
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent.Probed;
 import io.spg99.compute.generation.GenerationEvent.Probed.Stage;
+import io.spg99.postgres.Programs;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

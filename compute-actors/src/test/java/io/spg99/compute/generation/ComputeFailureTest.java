@@ -2,22 +2,24 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.socket.PortRange;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.ComputeSettings;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.compute.testing.TestSafekeeper;
-import io.spg99.storage.confinement.Confinement;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.postgres.WalFiles;
+import io.spg99.postgres.PostgresProcess;
+import io.spg99.postgres.Programs;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.confinement.Confinement;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.socket.PortRange;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.RandomAccessFile;
@@ -356,7 +358,7 @@ class ComputeFailureTest {
                             database.settings,
                             Confinement.DEFAULT) {
                         @Override
-                        int freePort() throws IOException {
+                        public int freePort() throws IOException {
                             return first.getAndSet(false) ? taken.getLocalPort() : super.freePort();
                         }
                     };

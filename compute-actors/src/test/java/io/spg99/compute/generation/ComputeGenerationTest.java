@@ -2,15 +2,18 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.StartQueue;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

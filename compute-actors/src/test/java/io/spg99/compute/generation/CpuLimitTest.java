@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.cpu.CpuFile;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.AlsoOnPostgres18;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Limits;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.AlsoOnPostgres18;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -90,7 +90,7 @@ class CpuLimitTest {
     @ValueSource(strings = {"client backend", "parallel worker"})
     void aBusyProcessWaits_andCanBeCancelled(String kind) throws Exception {
         ask(session, "SELECT set_config('debug_parallel_query', '" + kind.startsWith("parallel") + "', false)");
-        limit(0.1, Limits.HANG);
+        limit(0.1, WaitLimits.HANG);
 
         Future<String> busy = inBackground(ROWS.formatted(ENDLESS));
         Awaitility.await()
@@ -98,14 +98,14 @@ class CpuLimitTest {
                         ask(other, "SELECT max(backend_type) FROM pg_stat_activity WHERE wait_event = 'CpuLimit'")));
         session.unwrap(PGConnection.class).cancelQuery();
 
-        assertEquals("57014", busy.get(Limits.HANG.toSeconds(), TimeUnit.SECONDS));
+        assertEquals("57014", busy.get(WaitLimits.HANG.toSeconds(), TimeUnit.SECONDS));
         assertTrue(field(WAITED) > 0);
     }
 
     /** A slow machine only makes the statement use less, so this checks no speed. */
     @Test
     void aStatementUsesNoMoreThanTheLimit() throws Exception {
-        limit(0.2, Limits.HANG);
+        limit(0.2, WaitLimits.HANG);
         long before = field(USED);
         long began = System.nanoTime();
 
@@ -115,7 +115,7 @@ class CpuLimitTest {
         session.unwrap(PGConnection.class).cancelQuery();
 
         assertTrue(cpus < 0.25, "cpus=" + cpus);
-        assertEquals("57014", busy.get(Limits.HANG.toSeconds(), TimeUnit.SECONDS));
+        assertEquals("57014", busy.get(WaitLimits.HANG.toSeconds(), TimeUnit.SECONDS));
     }
 
     @Test
@@ -134,16 +134,17 @@ class CpuLimitTest {
     void aLimitThatIsNotRenewedEnds() throws Exception {
         limit(0.000001, Duration.ofMillis(300));
 
-        assertEquals("5000000", inBackground(ROWS.formatted(5_000_000)).get(Limits.HANG.toSeconds(), TimeUnit.SECONDS));
+        assertEquals(
+                "5000000", inBackground(ROWS.formatted(5_000_000)).get(WaitLimits.HANG.toSeconds(), TimeUnit.SECONDS));
     }
 
     @Test
     void theAgentNeverWaits_andIsNoUseOfTheDatabase() throws Exception {
-        limit(0.000001, Limits.HANG);
+        limit(0.000001, WaitLimits.HANG);
         long waited = field(WAITED);
         long active = field(ACTIVE);
 
-        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), Limits.HANG)) {
+        try (Connection agent = AgentSession.open(writer.socket().orElseThrow(), WaitLimits.HANG)) {
             assertEquals("5000000", ask(agent, ROWS.formatted(5_000_000)));
         }
 

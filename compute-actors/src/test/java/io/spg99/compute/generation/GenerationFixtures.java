@@ -1,6 +1,9 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.spec.ComputeSettings;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.ServerProfile;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.time.Instant;
 import java.util.List;
@@ -20,7 +23,7 @@ public final class GenerationFixtures {
             TimelineBase base,
             int generation,
             int configured,
-            Profile profile,
+            ServerProfile profile,
             OptionalInt writer,
             int failures,
             Optional<Instant> wantedSince) {
@@ -47,6 +50,6 @@ public final class GenerationFixtures {
     }
 
     public static ComputeSettings computeSettings() {
-        return ComputeSettings.at("127.0.0.1", "127.0.0.1", Profile.L1);
+        return ComputeSettings.at("127.0.0.1", "127.0.0.1", ServerProfile.L1);
     }
 }

@@ -8,19 +8,24 @@ import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.job.JobReport;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.placement.GenerationHost;
 import io.spg99.compute.replica.Replica;
 import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.slot.SlotReport;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.compute.spec.ServerProfile;
+import io.spg99.compute.sql.LoginScope;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -43,16 +48,16 @@ public class GenerationMessagesTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
 
     private static final Lsn END = Lsn.parse("FFFFFFFF/FFFFFFF8");
-    static final TimelineBase BASE = new TimelineBase(
+    public static final TimelineBase BASE = new TimelineBase(
             new TimelineId("00112233445566778899aabbccddeeff"), -5, 1 << 22, new Lsn(0x3000000), new byte[] {0, -1, 7});
-    static final Recovery RECOVERY = new Recovery(
+    public static final Recovery RECOVERY = new Recovery(
             WalHistory.of(1, new Lsn(0x3000000)).append(4, END),
             END,
             List.of(
                     new WalSource(SafekeeperId.ALL.getFirst(), "10.0.0.1", 6500, null),
                     new WalSource(SafekeeperId.ALL.getLast(), "10.0.0.2", 6501, "/run/spg99/wal")));
 
-    static GenerationSpec standby(int generation, int writer, int failures) {
+    public static GenerationSpec standby(int generation, int writer, int failures) {
         return new GenerationSpec(
                 "db",
                 "app",
@@ -61,7 +66,7 @@ public class GenerationMessagesTest {
                 BASE,
                 generation,
                 3,
-                Profile.L1,
+                ServerProfile.L1,
                 OptionalInt.of(writer),
                 failures,
                 Optional.empty(),
@@ -75,7 +80,7 @@ public class GenerationMessagesTest {
                 false);
     }
 
-    /** Also what {@link PlacementTest} and {@link RemoteGenerationTest} begin. */
+    /** Also what {@code PlacementTest} and {@code RemoteGenerationTest} begin. */
     public static GenerationSpec spec(String databaseId, int generation, OptionalInt writer, int failures) {
         return generationSpec(
                 databaseId,
@@ -85,7 +90,7 @@ public class GenerationMessagesTest {
                 BASE,
                 generation,
                 3,
-                Profile.L1,
+                ServerProfile.L1,
                 writer,
                 failures,
                 Optional.of(Instant.ofEpochSecond(1_800_000_000, 123_456_000)));

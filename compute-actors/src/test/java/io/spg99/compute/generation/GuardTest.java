@@ -2,7 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.AlsoOnPostgres18;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.AlsoOnPostgres18;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,6 +1,6 @@
 package io.spg99.compute.generation;
 
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,11 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.generation.GenerationEvent.Jobs;
 import io.spg99.compute.job.JobTables;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.testing.TestClients;
-import io.spg99.storage.agent.Statements;
+import io.spg99.storage.agent.AgentStatements;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -103,7 +104,7 @@ class JobRunnerTest {
 
     private List<String> column(String query) throws SQLException {
         try (Connection connection = database.connect(writer)) {
-            return Statements.column(connection, query);
+            return AgentStatements.column(connection, query);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -12,13 +12,16 @@ import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.compute.generation.GenerationEvent.Logins;
 import io.spg99.compute.role.RoleCatalog;
 import io.spg99.compute.role.SharedRoles;
-import io.spg99.compute.role.Sharing;
+import io.spg99.compute.role.SharingLevel;
+import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.source.SourcePolicy;
+import io.spg99.compute.sql.LoginReader;
+import io.spg99.compute.sql.LoginScope;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -220,7 +223,7 @@ class LoginSyncTest {
     /** It has no shared role left, and fails until it {@link #answers}. */
     private static final class SilentCatalog implements RoleCatalog {
         private static final Status STATUS =
-                new Status(Sharing.REPORTS, false, false, "", "1", "", Optional.empty(), false);
+                new Status(SharingLevel.REPORTS, false, false, "", "1", "", Optional.empty(), false);
 
         volatile boolean answers;
 

@@ -2,15 +2,15 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;

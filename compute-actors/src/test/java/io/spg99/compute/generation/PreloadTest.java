@@ -2,18 +2,20 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.file.FileTree;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.testing.TestClients;
+import io.spg99.postgres.InstalledPostgres;
+import io.spg99.postgres.PostgresMajor;
+import io.spg99.postgres.Programs;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.postgres.InstalledPostgres;
-import io.spg99.storage.postgres.PostgresMajor;
-import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -87,7 +89,7 @@ class PreloadTest {
                         "cc",
                         "-shared",
                         "-fPIC",
-                        "-I" + Path.of("../postgres-runtime/src/main/c").toAbsolutePath(),
+                        "-I" + Path.of("../postgres/src/main/c").toAbsolutePath(),
                         "-DSPG99_VERSION_HEADER=\"spg99_postgres_17.h\"",
                         "-o" + home.resolve("lib/postgresql/own_wal.so"),
                         Path.of("src/test/c/own_wal.c").toAbsolutePath().toString()),

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.AlsoOnPostgres18;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.AlsoOnPostgres18;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;

@@ -4,10 +4,10 @@ import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.storage.postgres.WalFiles;
+import io.spg99.postgres.WalFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.AlsoOnPostgres18;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.AlsoOnPostgres18;
+import io.spg99.testrules.Slow;
 import java.nio.file.Files;
 import java.sql.Connection;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;

@@ -2,15 +2,15 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
-import static io.spg99.testing.rules.Limits.HANG;
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.generation.GenerationEvent.Logins;
+import io.spg99.postgres.Programs;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -1,22 +1,28 @@
 package io.spg99.compute.generation;
 
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.spg99.base.tls.TlsIdentity;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.spec.ComputeSettings;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.compute.spec.ServerProfile;
+import io.spg99.compute.spec.WalProvider;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.compute.testing.TestSafekeeper;
-import io.spg99.storage.confinement.Confinement;
-import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.postgres.PostgresBinaries;
+import io.spg99.postgres.confinement.Confinement;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
-import io.spg99.testing.TestServers;
+import io.spg99.testsupport.TestServers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,32 +44,32 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** A database for tests: what the Database actor and the Safekeepers do around generations. */
-final class TestDatabase {
+public final class TestDatabase {
 
-    final TestPlatform platform = TestPlatform.shared();
-    PostgresBinaries binaries = platform.binaries();
+    public final TestPlatform platform = TestPlatform.shared();
+    public PostgresBinaries binaries = platform.binaries();
     final ActorTestKit kit;
-    final String id = "db-" + UUID.randomUUID().toString().substring(0, 8);
+    public final String id = "db-" + UUID.randomUUID().toString().substring(0, 8);
     private final BaseImages images;
-    final String image;
-    final TimelineBase base;
-    final Path run;
-    String name;
+    public final String image;
+    public final TimelineBase base;
+    public final Path run;
+    public String name;
     final String role;
     final List<TestSafekeeper> safekeepers = new ArrayList<>();
     WalHistory history;
     Lsn end;
     WalProvider wal;
-    TlsIdentity identity = platform.compute();
-    TlsIdentity safekeeperIdentity = platform.safekeeper();
-    ComputeSettings settings = GenerationFixtures.computeSettings();
-    Profile profile = Profile.L1;
+    public TlsIdentity identity = platform.compute();
+    public TlsIdentity safekeeperIdentity = platform.safekeeper();
+    public ComputeSettings settings = GenerationFixtures.computeSettings();
+    public ServerProfile profile = ServerProfile.L1;
     boolean logical;
-    Optional<Instant> wantedSince = Optional.empty();
+    public Optional<Instant> wantedSince = Optional.empty();
     List<String> libraries = List.of();
-    Optional<String> locale = Optional.empty();
+    public Optional<String> locale = Optional.empty();
     /** Version of the managed configuration that the next generation is told of. */
-    int known;
+    public int known;
 
     TestDatabase(ActorTestKit kit, String name, String role) throws IOException {
         this(kit, name, role, "run");
@@ -80,7 +86,7 @@ final class TestDatabase {
     }
 
     /** The standard build of this database's node is the bundled one. */
-    TestDatabase(ActorTestKit kit, BaseImages images, String image) throws IOException {
+    public TestDatabase(ActorTestKit kit, BaseImages images, String image) throws IOException {
         this(kit, "app", "tnt_test", "run", images, image);
         binaries = TestServers.shared().bundled();
     }
@@ -103,17 +109,17 @@ final class TestDatabase {
         wal = (spec, recovery, start, pgWal) -> safekeepers.getFirst().copyTo(pgWal);
     }
 
-    TestDatabase(ActorTestKit kit) throws IOException {
+    public TestDatabase(ActorTestKit kit) throws IOException {
         this(kit, "app", "tnt_test");
     }
 
     /** Returns a database on the bundled build, whichever version the other tests run on. */
-    static TestDatabase onBundledBuild(ActorTestKit kit) throws IOException {
+    public static TestDatabase onBundledBuild(ActorTestKit kit) throws IOException {
         BaseImages images = TestPlatform.shared().bundledImages();
         return new TestDatabase(kit, images, images.ensure());
     }
 
-    GenerationSpec spec(int generation) {
+    public GenerationSpec spec(int generation) {
         return new GenerationSpec(
                 id,
                 name,
@@ -136,14 +142,14 @@ final class TestDatabase {
                 false);
     }
 
-    record Serving(WriterAddress writer, Map<String, Duration> phases) {}
+    public record Serving(WriterAddress writer, Map<String, Duration> phases) {}
 
     /** A generation, as its owner sees it. */
-    final class Run {
+    public final class Run {
         final int generation;
         final GenerationSpec spec;
         final TestProbe<GenerationEvent> owner = kit.createTestProbe(GenerationEvent.class);
-        final ActorRef<GenerationCommand> actor;
+        public final ActorRef<GenerationCommand> actor;
         final ComputeNode node;
 
         private Run(int generation, ComputeNode node) {
@@ -154,7 +160,7 @@ final class TestDatabase {
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }
 
-        WriterAddress accepting() {
+        public WriterAddress accepting() {
             GenerationEvent event = next(owner);
             if (event instanceof GenerationEvent.Accepting accepting) {
                 return accepting.writer();
@@ -163,7 +169,7 @@ final class TestDatabase {
         }
 
         /** Both Safekeepers follow; returns once the managed configuration holds. */
-        Serving configured() {
+        public Serving configured() {
             WriterAddress writer = accepting();
             follow(generation, writer);
             GenerationEvent.Configured configured = assertInstanceOf(GenerationEvent.Configured.class, next(owner));
@@ -171,7 +177,7 @@ final class TestDatabase {
             return new Serving(writer, configured.phases());
         }
 
-        GenerationEvent.Ended ended() {
+        public GenerationEvent.Ended ended() {
             return TestDatabase.ended(owner);
         }
 
@@ -185,7 +191,7 @@ final class TestDatabase {
         }
 
         /** Stops in order; afterwards the database ends where the Safekeepers have it. */
-        GenerationEvent.Ended stop() throws InterruptedException {
+        public GenerationEvent.Ended stop() throws InterruptedException {
             actor.tell(GenerationCommand.Stop.INSTANCE);
             GenerationEvent.Ended ended = ended();
             advance();
@@ -193,7 +199,7 @@ final class TestDatabase {
         }
 
         /** The generation has ended. The next one begins where the Safekeepers' WAL ends. */
-        void advance() throws InterruptedException {
+        public void advance() throws InterruptedException {
             for (TestSafekeeper safekeeper : safekeepers) {
                 safekeeper.awaitEnd();
             }
@@ -220,7 +226,7 @@ final class TestDatabase {
         return event;
     }
 
-    ComputeNode node() throws IOException {
+    public ComputeNode node() throws IOException {
         ComputeNode node = new ComputeNode(
                 binaries,
                 platform.user(),
@@ -237,18 +243,18 @@ final class TestDatabase {
     }
 
     /** The pid in postmaster.pid; none while the server is still being started. */
-    static Optional<Long> postmaster(Path pgdata) throws IOException {
+    public static Optional<Long> postmaster(Path pgdata) throws IOException {
         Path file = pgdata.resolve("postmaster.pid");
         return Files.exists(file)
                 ? Files.readAllLines(file).stream().findFirst().map(Long::valueOf)
                 : Optional.empty();
     }
 
-    Run start(int generation) throws IOException {
+    public Run start(int generation) throws IOException {
         return start(generation, node());
     }
 
-    Run start(int generation, ComputeNode node) {
+    public Run start(int generation, ComputeNode node) {
         return new Run(generation, node);
     }
 
@@ -264,7 +270,7 @@ final class TestDatabase {
         end = newEnd;
     }
 
-    Connection connect(WriterAddress writer) throws SQLException {
+    public Connection connect(WriterAddress writer) throws SQLException {
         return TestClients.connect(writer, platform.gateway(), name, role);
     }
 
@@ -272,7 +278,7 @@ final class TestDatabase {
         return TestClients.connect(writer, platform.gateway(), name, otherRole);
     }
 
-    Connection connect(WriterAddress writer, String options) throws SQLException {
+    public Connection connect(WriterAddress writer, String options) throws SQLException {
         return TestClients.connect(writer, platform.gateway(), name, role, options);
     }
 }

@@ -10,19 +10,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
 import io.spg99.compute.testing.TestPlatform;
-import io.spg99.storage.postgres.PgControl;
-import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.postgres.WalFiles;
+import io.spg99.postgres.PgControl;
+import io.spg99.postgres.PostgresBinaries;
+import io.spg99.postgres.PostgresProcess;
+import io.spg99.postgres.Programs;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.PostgresDirectory;
+import io.spg99.snapshot.SnapshotReader;
+import io.spg99.snapshot.SnapshotStore;
+import io.spg99.snapshot.codec.CheckedZstd;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.snapshot.CheckedZstd;
-import io.spg99.storage.snapshot.DataDirectory;
-import io.spg99.storage.snapshot.SnapshotReader;
-import io.spg99.storage.snapshot.SnapshotStore;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.testing.rules.Limits;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -170,7 +170,7 @@ class BaseImagesTest {
         List<String> show = List.of(postgres, "-D", pgdata.toString(), "-C", "huge_pages");
         assertEquals(
                 "off",
-                Programs.run(platform.user(), show, PostgresProcess.environment(), "", Limits.HANG)
+                Programs.run(platform.user(), show, PostgresProcess.environment(), "", WaitLimits.HANG)
                         .strip());
     }
 
@@ -305,9 +305,9 @@ class BaseImagesTest {
         Path pgdata = directory.resolve("pgdata");
         try (BaseImages images = imagesIn(directory)) {
             String key = layOutAndAwaitSpares(images, pgdata);
-            DataDirectory.Content image = new DataDirectory(images.files(key)).content();
-            DataDirectory.Content without =
-                    new DataDirectory.Content(new ArrayList<>(image.directories()), new TreeMap<>(image.files()));
+            PostgresDirectory.Content image = new PostgresDirectory(images.files(key)).content();
+            PostgresDirectory.Content without =
+                    new PostgresDirectory.Content(new ArrayList<>(image.directories()), new TreeMap<>(image.files()));
             without.directories().removeIf(path -> path.startsWith("base/"));
             without.files().keySet().removeIf(path -> path.startsWith("base/"));
             SnapshotReader snapshot = new SnapshotReader(
@@ -315,8 +315,8 @@ class BaseImagesTest {
                     without.imageManifest(key, images.newBase(TIMELINE)),
                     images.files(key));
 
-            new DataDirectory(pgdata).hydrate(snapshot, image, platform.user());
-            DataDirectory.Content seen = new DataDirectory(pgdata).content();
+            new PostgresDirectory(pgdata).hydrate(snapshot, image, platform.user());
+            PostgresDirectory.Content seen = new PostgresDirectory(pgdata).content();
             images.discard(key, pgdata);
 
             assertEquals(Set.copyOf(without.directories()), Set.copyOf(seen.directories()));

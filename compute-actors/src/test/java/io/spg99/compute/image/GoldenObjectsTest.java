@@ -3,12 +3,12 @@ package io.spg99.compute.image;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.pages.HotBlocks;
+import io.spg99.snapshot.readthrough.BlockRange;
+import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.storage.object.LocalObjectStore;
-import io.spg99.storage.pages.HotBlocks;
-import io.spg99.storage.readthrough.BlockRange;
-import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.Manifest;
+import io.spg99.snapshot.SnapshotStore;
+import io.spg99.snapshot.retention.SnapshotHold;
 import io.spg99.storage.object.LocalObjectStore;
-import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.SnapshotHold;
-import io.spg99.storage.snapshot.SnapshotStore;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.github.luben.zstd.Zstd;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.codec.CheckedZstd;
+import io.spg99.snapshot.readthrough.ReadThroughSettings;
 import io.spg99.storage.object.LocalObjectStore;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.readthrough.ReadThroughSettings;
-import io.spg99.storage.snapshot.CheckedZstd;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

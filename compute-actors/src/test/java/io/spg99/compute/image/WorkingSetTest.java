@@ -2,8 +2,8 @@ package io.spg99.compute.image;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.storage.readthrough.BlockRange;
-import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.snapshot.readthrough.BlockRange;
+import io.spg99.snapshot.readthrough.RelationFile;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -2,13 +2,13 @@ package io.spg99.compute.job;
 
 import static io.spg99.compute.job.CronServer.SUPERUSER;
 import static io.spg99.compute.job.CronServer.TENANT;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.agent.QuietSession;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

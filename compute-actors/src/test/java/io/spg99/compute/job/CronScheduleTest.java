@@ -3,8 +3,8 @@ package io.spg99.compute.job;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -1,13 +1,13 @@
 package io.spg99.compute.job;
 
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.base.file.ClassPathText;
+import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.agent.QuietSession;
-import io.spg99.storage.file.ClassPathText;
-import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.testing.RunningPostgres;
-import io.spg99.testing.TestServers;
+import io.spg99.testsupport.RunningPostgres;
+import io.spg99.testsupport.TestServers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.spg99.compute.job;
 
 import static io.spg99.compute.job.CronServer.SUPERUSER;
 import static io.spg99.compute.job.CronServer.TENANT;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

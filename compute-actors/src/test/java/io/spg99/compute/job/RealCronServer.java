@@ -1,10 +1,10 @@
 package io.spg99.compute.job;
 
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.storage.postgres.Programs;
-import io.spg99.testing.TestServers;
+import io.spg99.postgres.Programs;
+import io.spg99.testsupport.TestServers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

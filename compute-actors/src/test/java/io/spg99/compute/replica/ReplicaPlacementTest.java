@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationMessagesTest;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.PeerNodes;
+import io.spg99.compute.placement.PeerNodes;
+import io.spg99.compute.spec.GenerationSpec;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.spg99.compute.role;
 
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.postgres.OsUser;
+import io.spg99.postgres.OsUser;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -70,7 +70,7 @@ class HangingComparisonsTest {
 
         @Override
         public CompletionStage<Map<String, Status>> status(Collection<String> databaseIds) {
-            Status status = new Status(Sharing.NOTHING, false, false, version, "", "", Optional.empty(), false);
+            Status status = new Status(SharingLevel.NOTHING, false, false, version, "", "", Optional.empty(), false);
             return CompletableFuture.completedStage(databaseIds.stream().collect(toMap(id -> id, id -> status)));
         }
 

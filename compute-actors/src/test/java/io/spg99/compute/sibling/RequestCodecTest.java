@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.spg99.compute.sibling.SiblingAnswer.Sibling;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.spg99.compute.testing;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 
+import io.spg99.base.tls.TlsIdentity;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.tls.TlsIdentity;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

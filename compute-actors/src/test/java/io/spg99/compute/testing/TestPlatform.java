@@ -1,13 +1,13 @@
 package io.spg99.compute.testing;
 
+import io.spg99.base.tls.TlsIdentity;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.postgres.OsUser;
+import io.spg99.postgres.PostgresBinaries;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.postgres.OsUser;
-import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.testing.TestCa;
-import io.spg99.testing.TestServers;
+import io.spg99.testsupport.TestCa;
+import io.spg99.testsupport.TestServers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

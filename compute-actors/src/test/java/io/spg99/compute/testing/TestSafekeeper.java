@@ -1,13 +1,13 @@
 package io.spg99.compute.testing;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
 
-import io.spg99.storage.postgres.WalFiles;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.safekeeper.WriterNames;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,4 +1,7 @@
-/** Cancel requests between the Gateways of a cluster: a client's request may reach another one than its session. */
+/**
+ * Finds the session that a cancel request or a signal is meant for. A request may reach another Gateway of the cluster
+ * than the one that has the session.
+ */
 @NullMarked
 package io.spg99.gateway.cancel;
 

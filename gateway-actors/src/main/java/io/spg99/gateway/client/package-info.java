@@ -1,4 +1,4 @@
-/** Who is connected to a database, and which clients keep it awake: what the Gateways tell the control nodes. */
+/** Tells the control nodes who is connected to a database, who has lately used it, and which clients keep it awake. */
 @NullMarked
 package io.spg99.gateway.client;
 

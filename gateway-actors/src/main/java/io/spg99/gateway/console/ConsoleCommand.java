@@ -1,6 +1,6 @@
 package io.spg99.gateway.console;
 
-import io.spg99.gateway.wire.SqlError;
+import io.spg99.pgwire.SqlError;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /** A statement of the admin console. */
 public sealed interface ConsoleCommand {
 
-    record Show(Subject subject) implements ConsoleCommand {}
+    record Show(ConsoleSubject subject) implements ConsoleCommand {}
 
     /** Drivers set parameters when they connect: they are taken, and mean nothing here. */
     record Set() implements ConsoleCommand {}
@@ -65,7 +65,9 @@ public sealed interface ConsoleCommand {
                 String subject = words.get(1);
                 return subject.equalsIgnoreCase("HELP")
                         ? new Help()
-                        : Subject.parse(subject).<ConsoleCommand>map(Show::new).orElseGet(ConsoleCommand::wrong);
+                        : ConsoleSubject.parse(subject)
+                                .<ConsoleCommand>map(Show::new)
+                                .orElseGet(ConsoleCommand::wrong);
             }
             Optional<String> target = words.stream().skip(1).findFirst().map(ConsoleCommand::name);
             for (Action action : Action.values()) {

@@ -25,7 +25,7 @@ public final class ConsoleTable {
      * @param version of this program
      */
     public static List<List<Object>> rows(
-            Subject subject,
+            ConsoleSubject subject,
             List<PoolLook> pools,
             Map<String, Integer> lists,
             Map<String, String> config,

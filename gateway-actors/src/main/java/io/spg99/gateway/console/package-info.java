@@ -1,4 +1,4 @@
-/** The admin console: its commands, what they show, and how that is written. Knows nothing of connections. */
+/** Parses the commands of the admin console, and builds the tables that they show. It does no I/O. */
 @NullMarked
 package io.spg99.gateway.console;
 

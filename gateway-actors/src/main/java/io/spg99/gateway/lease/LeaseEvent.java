@@ -1,7 +1,7 @@
 package io.spg99.gateway.lease;
 
+import io.spg99.base.message.MessageBounds;
 import io.spg99.gateway.GatewayMessage;
-import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;

@@ -1,7 +1,7 @@
 package io.spg99.gateway.login;
 
-import io.spg99.gateway.wire.SqlError;
-import io.spg99.storage.share.Shares;
+import io.spg99.base.share.Shares;
+import io.spg99.pgwire.SqlError;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;

@@ -1,4 +1,7 @@
-/** Who may log in to what: SCRAM-SHA-256 and the directory of tenants. */
+/**
+ * Decides who may log in to which database. It has the request of a startup packet, SCRAM-SHA-256 and the directory of
+ * tenants.
+ */
 @NullMarked
 package io.spg99.gateway.login;
 

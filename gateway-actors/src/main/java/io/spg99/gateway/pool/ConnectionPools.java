@@ -1,8 +1,8 @@
 package io.spg99.gateway.pool;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

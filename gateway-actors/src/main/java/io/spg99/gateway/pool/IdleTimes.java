@@ -1,6 +1,6 @@
 package io.spg99.gateway.pool;
 
-import io.spg99.storage.time.ClusterClock;
+import io.spg99.base.time.ClusterClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

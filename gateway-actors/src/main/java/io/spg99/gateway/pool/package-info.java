@@ -1,4 +1,7 @@
-/** Which Gateways use a database: the database's side of leases, and the place of pooling. */
+/**
+ * The database's side of the leases. {@code ConnectionPools} knows which Gateways use a database, freezes them, and
+ * reports when the database is idle. The pools of server connections are in {@code backend}.
+ */
 @NullMarked
 package io.spg99.gateway.pool;
 

@@ -1,6 +1,6 @@
 package io.spg99.gateway.replication;
 
-import io.spg99.gateway.wire.SqlError;
+import io.spg99.pgwire.SqlError;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -2,7 +2,10 @@ package io.spg99.gateway.server;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.base.actor.Supervisor;
+import io.spg99.gateway.backend.PoolClients;
+import io.spg99.gateway.backend.ServerPools;
 import io.spg99.gateway.cancel.CancelRelay;
+import io.spg99.gateway.cancel.CancelRouter;
 import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.client.ClientService;
 import io.spg99.gateway.client.ListenerService;
@@ -11,6 +14,7 @@ import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.LeaseMetrics;
 import io.spg99.gateway.lease.LeaseSettings;
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.tls.CurrentTls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -68,7 +72,7 @@ record ClusterLink(
                                 OnFailure.RESTART_UNTIL_DONE),
                 Supervisor.of(system)
                         .spawn(
-                                ClientService.create(new GatewayClients(pools)),
+                                ClientService.create(new PoolClients(pools)),
                                 leases.gateway() + "-clients",
                                 OnFailure.RESTART_UNTIL_DONE),
                 Supervisor.of(system)

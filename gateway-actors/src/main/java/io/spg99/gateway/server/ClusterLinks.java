@@ -1,10 +1,12 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.cancel.CancelKeys;
 import io.spg99.gateway.cancel.CancelRelay;
+import io.spg99.gateway.cancel.CancelRouter;
 import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.login.TenantDirectory;
-import io.spg99.gateway.wire.SqlError;
+import io.spg99.pgwire.SqlError;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.spg99.gateway.settings.GatewaySettings;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import org.slf4j.Logger;

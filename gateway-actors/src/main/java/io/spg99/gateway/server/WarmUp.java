@@ -3,6 +3,8 @@ package io.spg99.gateway.server;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.ScramExchange;
+import io.spg99.gateway.settings.GatewaySettings;
+import io.spg99.gateway.tls.TlsContexts;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Optional;

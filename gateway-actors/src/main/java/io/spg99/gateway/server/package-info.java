@@ -1,7 +1,6 @@
 /**
- * The listener and its connections, over Netty. {@code GatewayServer} starts it. By job, begin with {@code LoginHandler}
- * (startup and login), {@code ClientSession} (one client), {@code ServerPool} (pooling), {@code ServerConnection} (one
- * backend) and {@code ConsoleSession} (the admin console). They call each other, and share a package to stay internal.
+ * Starts and stops a Gateway: its ports, its event loops and its link to the cluster. Begin with {@code GatewayServer}.
+ * The package {@code frontend} handles the clients, and {@code backend} the connections to PostgreSQL.
  */
 @NullMarked
 package io.spg99.gateway.server;

@@ -34,12 +34,12 @@ public record BackendReport(
         boolean buffers,
         boolean tracks,
         boolean exceeds,
-        Settings settings,
+        SessionSettings settings,
         Map<String, String> replaced) {
 
     /** Stands for the report until the backend has logged in. */
     static final BackendReport NONE =
-            new BackendReport(0, 0, 0, 0, 0, false, false, false, false, false, Settings.NONE, Map.of());
+            new BackendReport(0, 0, 0, 0, 0, false, false, false, false, false, SessionSettings.NONE, Map.of());
 
     /** The parameter by whose name it comes; no client is shown that. */
     public static final String PARAMETER = "spg99.session";
@@ -80,8 +80,8 @@ public record BackendReport(
             for (ReportEntry entry : ReportEntry.parseAll(text.substring(end + 1))) {
                 switch (entry.kind()) {
                     case 's', 'c' -> settings.put(entry.name(), entry.value());
-                    case 'r' -> settings.put(entry.name(), Settings.EMPTIED);
-                    case 'd' -> replaced.put(Settings.folded(entry.name()), entry.value());
+                    case 'r' -> settings.put(entry.name(), SessionSettings.EMPTIED);
+                    case 'd' -> replaced.put(SessionSettings.folded(entry.name()), entry.value());
                     default -> throw new NumberFormatException("unknown kind of entry");
                 }
             }
@@ -100,7 +100,7 @@ public record BackendReport(
                 held.indexOf('B') > 0,
                 held.indexOf('T') > 0,
                 held.indexOf('X') > 0,
-                Settings.of(settings),
+                SessionSettings.of(settings),
                 Map.copyOf(replaced)));
     }
 }

@@ -1,8 +1,8 @@
 package io.spg99.gateway.session;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.gateway.wire.InternalQuery;
-import io.spg99.gateway.wire.SqlScanner;
+import io.spg99.pgwire.InternalQuery;
+import io.spg99.pgwire.SqlScanner;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -28,13 +28,13 @@ public final class CarriedSession {
         ASK
     }
 
-    private final UnaryOperator<Settings> interned;
+    private final UnaryOperator<SessionSettings> interned;
     private final Consumer<PinReason> pinned;
 
     /** As the client's startup packet has them; what RESET goes back to. */
-    private Settings base;
+    private SessionSettings base;
     /** As the session has them. */
-    private Settings settings;
+    private SessionSettings settings;
 
     private final SessionMemory memory;
     private final SqlStatements prepared;
@@ -42,7 +42,7 @@ public final class CarriedSession {
     private final Map<String, String> unprepared = new HashMap<>();
 
     private final Channels channels;
-    private final SequenceValues sequences;
+    private final CarriedSequences sequences;
 
     /** The budget has no room for the settings. */
     private boolean settingsTooLarge;
@@ -64,11 +64,14 @@ public final class CarriedSession {
      * @param pinned   told of each reason when it begins
      */
     public CarriedSession(
-            Settings base, UnaryOperator<Settings> interned, Consumer<PinReason> pinned, SessionMemory memory) {
+            SessionSettings base,
+            UnaryOperator<SessionSettings> interned,
+            Consumer<PinReason> pinned,
+            SessionMemory memory) {
         this.memory = memory;
         prepared = new SqlStatements(memory);
         channels = new Channels(memory);
-        sequences = new SequenceValues(memory);
+        sequences = new CarriedSequences(memory);
         this.interned = interned;
         this.pinned = pinned;
         // Not interned: the constructor does not run on the pool's event loop, to which the shared values belong.
@@ -82,11 +85,11 @@ public final class CarriedSession {
         settings = base;
     }
 
-    public Settings base() {
+    public SessionSettings base() {
         return base;
     }
 
-    public Settings settings() {
+    public SessionSettings settings() {
         return settings;
     }
 
@@ -129,15 +132,15 @@ public final class CarriedSession {
     }
 
     /** What must run before this use of a statement, if it is missing. The client gets the error of that step. */
-    public Optional<Step> stepBefore(SqlScanner.Reference use) {
+    public Optional<RestorationStep> stepBefore(SqlScanner.Reference use) {
         String name = use.name();
         return Optional.ofNullable(unprepared.get(name))
                 .map(text -> use.deallocates() ? "PREPARE " + Quoting.identifier(name) + " AS SELECT" : text)
-                .map(sql -> new Step(Step.Kind.STATEMENT, name, sql));
+                .map(sql -> new RestorationStep(RestorationStep.Kind.STATEMENT, name, sql));
     }
 
     /** The step of {@link #stepBefore} has succeeded. */
-    public void preparedAgain(ServerSession server, Step step) {
+    public void preparedAgain(ServerSession server, RestorationStep step) {
         unprepared.remove(step.name());
         server.prepared().put(step.name(), step.sql());
     }
@@ -155,55 +158,57 @@ public final class CarriedSession {
     // ---- putting it up
 
     /** What has to be run there, in this order. */
-    public List<Step> missingOn(ServerSession server) {
+    public List<RestorationStep> missingOn(ServerSession server) {
         if (matches(server) && server.listening() == listens()) {
             return List.of();
         }
-        List<Step> steps = new ArrayList<>();
-        for (Settings.Change change : server.settings().changesTo(settings)) {
-            if (change.name().equals(Settings.MIN_LSN)) {
+        List<RestorationStep> steps = new ArrayList<>();
+        for (SessionSettings.Change change : server.settings().changesTo(settings)) {
+            if (change.name().equals(SessionSettings.MIN_LSN)) {
                 // It comes first, because the other steps may name a role or a table that the client has just created.
-                steps.addFirst(new Step(Step.Kind.SETTING, change.name(), settings.minLsnStatement()));
+                steps.addFirst(
+                        new RestorationStep(RestorationStep.Kind.SETTING, change.name(), settings.minLsnStatement()));
             } else {
-                steps.add(new Step(
-                        change.decidesRights() ? Step.Kind.ROLE : Step.Kind.SETTING,
+                steps.add(new RestorationStep(
+                        change.decidesRights() ? RestorationStep.Kind.ROLE : RestorationStep.Kind.SETTING,
                         change.name(),
                         "SELECT " + change.call()));
             }
         }
         server.prepared().forEach((name, text) -> {
             if (!text.equals(prepared.texts().get(name))) {
-                steps.add(new Step(Step.Kind.OTHER, "", "DEALLOCATE " + Quoting.identifier(name)));
+                steps.add(
+                        new RestorationStep(RestorationStep.Kind.OTHER, "", "DEALLOCATE " + Quoting.identifier(name)));
             }
         });
         if (!server.listening()) {
             channels.names()
-                    .forEach(channel ->
-                            steps.add(new Step(Step.Kind.OTHER, "", "LISTEN " + Quoting.identifier(channel))));
+                    .forEach(channel -> steps.add(new RestorationStep(
+                            RestorationStep.Kind.OTHER, "", "LISTEN " + Quoting.identifier(channel))));
         }
         prepared.texts().forEach((name, text) -> {
             if (!text.equals(server.prepared().get(name))) {
-                steps.add(new Step(Step.Kind.STATEMENT, name, text));
+                steps.add(new RestorationStep(RestorationStep.Kind.STATEMENT, name, text));
             }
         });
         return steps;
     }
 
     /** Sets the parameter as the session has it. */
-    public Step restored(String parameter) {
-        return new Step(
-                Step.Kind.SETTING,
+    public RestorationStep restored(String parameter) {
+        return new RestorationStep(
+                RestorationStep.Kind.SETTING,
                 parameter,
                 "SELECT " + settings.restored(parameter).call());
     }
 
     /** Whether the step removes a setting that this session does not have. */
-    public boolean removesForeignSetting(Step step) {
-        return step.kind() == Step.Kind.SETTING && !settings.has(step.name());
+    public boolean removesForeignSetting(RestorationStep step) {
+        return step.kind() == RestorationStep.Kind.SETTING && !settings.has(step.name());
     }
 
     /** It could not be done there. Stock PostgreSQL would live on with what it has; so does the session, without it. */
-    public void refused(Step step) {
+    public void refused(RestorationStep step) {
         switch (step.kind()) {
             case SETTING -> {
                 settings = interned.apply(settings.without(step.name()));
@@ -306,7 +311,7 @@ public final class CarriedSession {
         hold(PinReason.MEMORY, settingsTooLarge || answerTooLarge || channels.incomplete());
     }
 
-    private void settingsAre(Settings now) {
+    private void settingsAre(SessionSettings now) {
         settings = interned.apply(now);
         settingsTooLarge = !memory.resize(SessionMemory.Use.SETTINGS, settings.bytes() - base.bytes());
         updatePins();
@@ -387,13 +392,13 @@ public final class CarriedSession {
     }
 
     /** A login trigger has made these settings, which take precedence over those of the startup packet. */
-    public void beginWith(Settings triggered) {
+    public void beginWith(SessionSettings triggered) {
         settingsAre(triggered.over(settings));
     }
 
     /** Defaults have changed. The session keeps these values, which it began with. */
     public void keepDefaults(Map<String, String> replaced) {
-        Settings before = Settings.of(replaced);
+        SessionSettings before = SessionSettings.of(replaced);
         base = interned.apply(base.over(before));
         settings = interned.apply(settings.over(before));
     }

@@ -55,7 +55,7 @@ public record LoginReport(
         Map<String, String> underlying = new HashMap<>();
         try {
             for (ReportEntry entry : ReportEntry.parseAll(text.substring(head.end()))) {
-                (entry.kind() == 'd' ? values : underlying).put(Settings.folded(entry.name()), entry.value());
+                (entry.kind() == 'd' ? values : underlying).put(SessionSettings.folded(entry.name()), entry.value());
             }
             return Optional.of(new LoginReport(
                     Long.parseLong(head.group(1)),
@@ -88,7 +88,7 @@ public record LoginReport(
 
     /** Roughly the heap that the defaults take. */
     public long bytes() {
-        return defaults.map(known -> Settings.bytes(known.values()) + Settings.bytes(known.underlying()))
+        return defaults.map(known -> SessionSettings.bytes(known.values()) + SessionSettings.bytes(known.underlying()))
                 .orElse(0L);
     }
 

@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
 /** What the session in a server connection consists of, as far as it is known. */
 public final class ServerSession {
 
-    private Settings settings = Settings.NONE;
+    private SessionSettings settings = SessionSettings.NONE;
     private Map<String, String> prepared = new HashMap<>();
     /** The session that has this connection listens here. A connection on which anybody listens is never free. */
     private boolean listening;
-    /** The {@link SequenceValues#version} that the backend has. */
+    /** The {@link CarriedSequences#version} that the backend has. */
     private @Nullable Object sequences;
 
     private BackendReport report = BackendReport.NONE;
 
     /** What is set in it, beyond what it began with. */
-    public Settings settings() {
+    public SessionSettings settings() {
         return settings;
     }
 
@@ -61,7 +61,7 @@ public final class ServerSession {
         return report;
     }
 
-    public void reported(BackendReport next, Settings interned) {
+    public void reported(BackendReport next, SessionSettings interned) {
         report = next;
         settings = interned;
     }

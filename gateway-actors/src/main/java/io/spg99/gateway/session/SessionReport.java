@@ -2,8 +2,8 @@ package io.spg99.gateway.session;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.spg99.gateway.wire.Effects;
-import io.spg99.gateway.wire.SqlScanner;
+import io.spg99.pgwire.SqlEffects;
+import io.spg99.pgwire.SqlScanner;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -87,8 +87,8 @@ public final class SessionReport {
         scanner.scan(bytes, 0, bytes.readableBytes());
         scanner.end();
         return scanner.statements() == 1
-                && (scanner.effects() & Effects.PREPARE) != 0
-                && (scanner.effects() & Effects.OPAQUE) == 0
+                && (scanner.effects() & SqlEffects.PREPARE) != 0
+                && (scanner.effects() & SqlEffects.OPAQUE) == 0
                 && sql.chars().allMatch(c -> c < 0x80);
     }
 

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 /** What the sessions of one database have in common, kept once for all of them. */
 public final class SharedValues {
 
-    private final BoundedCache<Settings, Settings> settings = new BoundedCache<>();
+    private final BoundedCache<SessionSettings, SessionSettings> settings = new BoundedCache<>();
     private final BoundedCache<Map<String, String>, Map<String, String>> reported = new BoundedCache<>();
 
     /**
@@ -18,7 +18,7 @@ public final class SharedValues {
      */
     public record Welcome(Map<String, String> parameters, OptionalLong roleId) {}
 
-    private record Login(String role, Settings base) {}
+    private record Login(String role, SessionSettings base) {}
 
     /** Valid for one generation. */
     private final BoundedCache<Login, Welcome> welcomes = new BoundedCache<>();
@@ -32,13 +32,13 @@ public final class SharedValues {
         return value;
     }
 
-    public Settings only(Settings values) {
+    public SessionSettings only(SessionSettings values) {
         return only(settings, values, values.bytes());
     }
 
     /** Of parameters that PostgreSQL reports. */
     public Map<String, String> only(Map<String, String> values) {
-        return only(reported, values, Settings.bytes(values));
+        return only(reported, values, SessionSettings.bytes(values));
     }
 
     public Map<String, String> with(Map<String, String> values, String name, String value) {
@@ -48,12 +48,12 @@ public final class SharedValues {
     }
 
     /** The last answer to a login of this role with these startup settings. */
-    public Optional<Welcome> welcome(String role, Settings base) {
+    public Optional<Welcome> welcome(String role, SessionSettings base) {
         return Optional.ofNullable(welcomes.get(new Login(role, base)));
     }
 
-    public void learnWelcome(String role, Settings base, Welcome welcome) {
-        welcomes.put(new Login(role, base), welcome, base.bytes() + Settings.bytes(welcome.parameters()));
+    public void learnWelcome(String role, SessionSettings base, Welcome welcome) {
+        welcomes.put(new Login(role, base), welcome, base.bytes() + SessionSettings.bytes(welcome.parameters()));
     }
 
     /** The generation, a role or a default has changed. */

@@ -13,7 +13,7 @@ import java.util.SequencedSet;
  */
 public final class StatementCache {
 
-    /** @param parsing the role, and {@link Settings#parsing} */
+    /** @param parsing the role, and {@link SessionSettings#parsing} */
     record Key(ByteBuffer body, String parsing) {}
 
     /** Roughly the heap that a statement takes beyond its text. */

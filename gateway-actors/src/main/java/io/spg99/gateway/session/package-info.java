@@ -1,6 +1,6 @@
 /**
- * What a client's session consists of, apart from connections: settings, prepared statements, what pins it, how it is asked
- * for and put up again on another server connection. Confined to one event loop, no I/O.
+ * The state of a client's session that moves between server connections: its settings, prepared statements, channels
+ * and sequence values, and what pins it. These classes do no I/O, and are confined to one event loop.
  */
 @NullMarked
 package io.spg99.gateway.session;

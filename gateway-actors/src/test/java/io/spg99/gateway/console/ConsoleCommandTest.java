@@ -14,8 +14,8 @@ class ConsoleCommandTest {
 
     @Test
     void givenCommands_thenTheyAreUnderstood() {
-        assertEquals(new Show(Subject.POOLS), ConsoleCommand.parse("SHOW POOLS"));
-        assertEquals(new Show(Subject.CLIENTS), ConsoleCommand.parse("  show\n clients ; "));
+        assertEquals(new Show(ConsoleSubject.POOLS), ConsoleCommand.parse("SHOW POOLS"));
+        assertEquals(new Show(ConsoleSubject.CLIENTS), ConsoleCommand.parse("  show\n clients ; "));
         assertEquals(new ConsoleCommand.Help(), ConsoleCommand.parse("show help;"));
         assertEquals(new Act(Action.PAUSE, Optional.empty()), ConsoleCommand.parse("pause"));
         assertEquals(new Act(Action.RESUME, Optional.of("app")), ConsoleCommand.parse("RESUME app;"));

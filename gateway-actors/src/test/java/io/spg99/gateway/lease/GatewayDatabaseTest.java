@@ -3,9 +3,9 @@ package io.spg99.gateway.lease;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.testing.rules.IdleActors;
-import io.spg99.testing.rules.Slow;
+import io.spg99.base.time.ClusterClock;
+import io.spg99.testrules.IdleActors;
+import io.spg99.testrules.Slow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;

@@ -3,8 +3,8 @@ package io.spg99.gateway.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Limits;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -30,7 +30,7 @@ class BrokenPacketsTest {
     private static GatewayFixture gateway;
 
     @BeforeAll
-    static void start(TestPostgres postgres) throws Exception {
+    static void start(GatewayPostgres postgres) throws Exception {
         // The timeout is longer than any wait here, so it cannot be what closes a connection.
         gateway = new GatewayFixture(postgres, "login-timeout = 1h");
         gateway.databases.awake();
@@ -43,14 +43,14 @@ class BrokenPacketsTest {
 
     private static void assertServes() throws SQLException {
         try (Connection connection = gateway.connect()) {
-            assertTrue(connection.isValid(Limits.HANG_SECONDS));
+            assertTrue(connection.isValid(WaitLimits.HANG_SECONDS));
         }
     }
 
     /** Sends bytes and reads until the Gateway closes; an abrupt close counts as one. */
     private static byte[] exchange(byte[] sent) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), gateway.server.port())) {
-            socket.setSoTimeout(Limits.HANG_SECONDS * 1000);
+            socket.setSoTimeout(WaitLimits.HANG_SECONDS * 1000);
             OutputStream out = socket.getOutputStream();
             try {
                 out.write(sent);

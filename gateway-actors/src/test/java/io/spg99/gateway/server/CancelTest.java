@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -31,12 +31,12 @@ class CancelTest {
         ANOTHER
     }
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture gateway;
     private static GatewayServer other;
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         gateway = new GatewayFixture(postgres, "");
         other = gateway.start("");
@@ -203,7 +203,7 @@ class CancelTest {
     }
 
     private static void awaitRunning(String sql) throws SQLException {
-        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE);
+        try (Connection admin = postgres.adminOf(GatewayPostgres.DATABASE);
                 PreparedStatement running = admin.prepareStatement(
                         "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query = ?")) {
             running.setString(1, sql);
@@ -220,7 +220,7 @@ class CancelTest {
         private final int[] key;
 
         Client() throws Exception {
-            key = raw.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            key = raw.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             raw.awaitReady();
         }
 

@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -135,7 +135,7 @@ class CarriedStateTest extends TwoServerConnections {
     @Test
     void givenRoleThatIsGone_thenNothingRunsAsSomebodyElse_andTheClientCanLeaveIt() throws Exception {
         postgres.admin("CREATE ROLE passing");
-        postgres.admin("GRANT passing TO " + TestPostgres.USER);
+        postgres.admin("GRANT passing TO " + GatewayPostgres.USER);
         Connection client = connect();
         execute(client, "SET ROLE passing");
         postgres.admin("DROP ROLE passing");
@@ -143,7 +143,7 @@ class CarriedStateTest extends TwoServerConnections {
         assertState("22023", client, "SELECT 1");
         assertState("22023", client, "CREATE TABLE never (a int)");
         execute(client, "RESET ROLE");
-        assertEquals(TestPostgres.USER, query(client, "SELECT current_user"));
+        assertEquals(GatewayPostgres.USER, query(client, "SELECT current_user"));
     }
 
     @Test
@@ -173,8 +173,8 @@ class CarriedStateTest extends TwoServerConnections {
     @CsvSource({"unknown = 1, 42602", "check_asserts = maybe, 22023", "variable_conflict = error, 42501"})
     void givenAModuleThatAnotherClientHasLoaded_thenItsSettingsAreCheckedAtOnce(String setting, String state)
             throws Exception {
-        try (Connection direct = postgres.adminOf(TestPostgres.DATABASE)) {
-            execute(direct, "SET ROLE " + TestPostgres.USER + "; SET plpgsql." + setting);
+        try (Connection direct = postgres.adminOf(GatewayPostgres.DATABASE)) {
+            execute(direct, "SET ROLE " + GatewayPostgres.USER + "; SET plpgsql." + setting);
         }
         othersTakeTheServerConnection();
         execute(connect(), "DO $$ BEGIN END $$");

@@ -5,11 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.gateway.wire.Protocol;
-import io.spg99.storage.tls.IdentityKeys;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.testing.TestCa;
-import io.spg99.testing.rules.Slow;
+import io.spg99.base.tls.IdentityKeys;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.gateway.settings.GatewaySettings;
+import io.spg99.pgwire.Protocol;
+import io.spg99.testrules.Slow;
+import io.spg99.testsupport.TestCa;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -46,7 +47,7 @@ class CertificatesTest {
 
     @Test
     void givenNewCertificateFiles_thenNewConnectionsSeeThemAndOpenOnesStay(
-            TestPostgres postgres, @TempDir Path directory) throws Exception {
+            GatewayPostgres postgres, @TempDir Path directory) throws Exception {
         GatewayCertificates certificates = GatewayCertificates.issue(directory);
         GatewayFixture gateway = new GatewayFixture(postgres, """
                 tls.server-certificate = "%s"
@@ -75,7 +76,7 @@ class CertificatesTest {
 
     @Test
     void givenTheOperatorsCertificate_thenLoginsBindToItAlsoAfterItChanges(
-            TestPostgres postgres, @TempDir Path directory) throws Exception {
+            GatewayPostgres postgres, @TempDir Path directory) throws Exception {
         TlsIdentity first = new TestCa(directory.resolve("first")).issueForLocalhost(TestCa.KeyType.EC);
         TlsIdentity second = new TestCa(directory.resolve("second")).issueForLocalhost(TestCa.KeyType.EC);
         AtomicReference<PrivateKeyEntry> pair = new AtomicReference<>(pair(first));
@@ -83,7 +84,7 @@ class CertificatesTest {
         GatewayServer own = gateway.start(GatewaySettings.from(
                 GatewayFixture.config(postgres.certificates(), "tls.reload-interval = 50ms"), Optional.of(pair::get)));
         gateway.databases.awake();
-        String url = "jdbc:postgresql://localhost:" + own.port() + "/" + TestPostgres.DATABASE;
+        String url = "jdbc:postgresql://localhost:" + own.port() + "/" + GatewayPostgres.DATABASE;
         try (Connection open = DriverManager.getConnection(url, trusting(gateway, first.ca()))) {
             pair.set(pair(second));
             Awaitility.await("the new certificate")
@@ -123,7 +124,7 @@ class CertificatesTest {
     /** As other tools write them. */
     @ParameterizedTest
     @ValueSource(strings = {"one file", "CRLF", "remarks", "RSA"})
-    void givenFilesOfAnotherForm_thenTheyServe(String form, TestPostgres postgres, @TempDir Path directory)
+    void givenFilesOfAnotherForm_thenTheyServe(String form, GatewayPostgres postgres, @TempDir Path directory)
             throws Exception {
         GatewayCertificates certificates =
                 GatewayCertificates.issue(directory, form.equals("RSA") ? TestCa.KeyType.RSA : TestCa.KeyType.EC);
@@ -173,7 +174,7 @@ class CertificatesTest {
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     void givenClientThatWasHere_whenItComesAgain_thenItsTlsSessionIsResumedUntilTheCertificateChanges(
-            String version, TestPostgres postgres, @TempDir Path directory) throws Exception {
+            String version, GatewayPostgres postgres, @TempDir Path directory) throws Exception {
         GatewayCertificates certificates = GatewayCertificates.issue(directory);
         GatewayFixture gateway = new GatewayFixture(postgres, """
                 tls.server-certificate = "%s"
@@ -211,7 +212,7 @@ class CertificatesTest {
         try (RawClient raw = new RawClient(gateway.server.port())) {
             raw.sslRequest().answer();
             raw.startTls(client, version);
-            raw.startup(3 << 16, Map.of("user", TestPostgres.USER, "database", TestPostgres.DATABASE));
+            raw.startup(3 << 16, Map.of("user", GatewayPostgres.USER, "database", GatewayPostgres.DATABASE));
             assertTrue(raw.message().startsWith("R"));
             return raw.tlsSession();
         }

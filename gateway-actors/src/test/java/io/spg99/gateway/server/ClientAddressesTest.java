@@ -65,7 +65,7 @@ class ClientAddressesTest {
     }
 
     @Test
-    void givenAProxiedClient_thenItsOwnAddressDecidesTheLogin(TestPostgres postgres) throws Exception {
+    void givenAProxiedClient_thenItsOwnAddressDecidesTheLogin(GatewayPostgres postgres) throws Exception {
         GatewayFixture gateway = new GatewayFixture(postgres, "trusted-proxies = [\"127.0.0.0/8\", \"::1\"]");
         gateway.allowed = AddressRanges.parse(List.of("192.0.2.0/24", "2001:db8::/32"));
         gateway.databases.awake();
@@ -111,7 +111,7 @@ class ClientAddressesTest {
         try (RawClient raw = new RawClient(gateway.server.port())) {
             int half = header.length / 2;
             raw.send(Arrays.copyOf(header, half)).send(Arrays.copyOfRange(header, half, header.length));
-            raw.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            raw.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             raw.message();
             return raw.message();
         }

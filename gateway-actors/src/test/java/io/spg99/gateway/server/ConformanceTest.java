@@ -1,10 +1,10 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -69,11 +69,11 @@ class ConformanceTest {
         SCRIPTS.put("cancel", ConformanceTest::cancel);
     }
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture gateway;
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         // No word of a wait, which there is none of directly.
         gateway = new GatewayFixture(postgres, "wake-notice-after = 10m");
@@ -97,11 +97,12 @@ class ConformanceTest {
     void givenAScript_whenRunDirectlyAndThroughTheGateway_thenTheClientIsShownTheSame(String script, String mode)
             throws Exception {
         Properties direct = properties(new Properties(), mode);
-        direct.setProperty("user", TestPostgres.USER);
+        direct.setProperty("user", GatewayPostgres.USER);
         List<String> expected;
         fresh();
         try (Connection connection = DriverManager.getConnection(
-                "jdbc:postgresql://127.0.0.1:%d/%s?sslmode=disable".formatted(postgres.port(), TestPostgres.DATABASE),
+                "jdbc:postgresql://127.0.0.1:%d/%s?sslmode=disable"
+                        .formatted(postgres.port(), GatewayPostgres.DATABASE),
                 direct)) {
             expected = run(script, connection, () -> {});
         }
@@ -147,10 +148,10 @@ class ConformanceTest {
     }
 
     private static void fresh() throws SQLException {
-        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE);
+        try (Connection admin = postgres.adminOf(GatewayPostgres.DATABASE);
                 Statement statement = admin.createStatement()) {
             statement.execute("DROP SCHEMA IF EXISTS conformance CASCADE");
-            statement.execute("CREATE SCHEMA conformance AUTHORIZATION " + TestPostgres.USER);
+            statement.execute("CREATE SCHEMA conformance AUTHORIZATION " + GatewayPostgres.USER);
         }
     }
 

@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.gateway.settings.GatewaySettings;
+import io.spg99.testrules.Slow;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +99,7 @@ class DescriptorLimitTest {
     /** False if there are too many. */
     private static boolean logIn(int port, Deque<RawClient> clients) throws Exception {
         RawClient client = new RawClient(port);
-        client.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+        client.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
         client.message();
         String answer = client.message();
         if (answer.startsWith("R")) {

@@ -1,11 +1,11 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,11 +25,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedPostgres.class)
 class ForeignClientsTest {
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture gateway;
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         gateway = new GatewayFixture(postgres, "");
         gateway.databases.serverConnections(2);
@@ -90,9 +90,9 @@ class ForeignClientsTest {
                         "PGPORT",
                         String.valueOf(port),
                         "PGUSER",
-                        TestPostgres.USER,
+                        GatewayPostgres.USER,
                         "PGDATABASE",
-                        TestPostgres.DATABASE,
+                        GatewayPostgres.DATABASE,
                         "PGPASSWORD",
                         GatewayFixture.PASSWORD,
                         "PGSSLMODE",

@@ -1,8 +1,8 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Limits.HANG;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.WaitLimits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -17,7 +17,7 @@ import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.gateway.pool.PoolsSettings;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -62,7 +62,7 @@ class FreezeTest {
     /** Marks a test whose freeze must outlast the Gateway's timeouts and its lease, which are short for it. */
     private static final String SHORT_TIMEOUTS = "short-timeouts";
 
-    private TestPostgres postgres;
+    private GatewayPostgres postgres;
     private GatewayFixture gateway;
     private ActorRef<PoolsCommand> pools;
     private TestProbe<FreezeEvent> freezes;
@@ -73,7 +73,7 @@ class FreezeTest {
     private int generation = 2;
 
     @BeforeEach
-    void start(TestPostgres shared, TestInfo test) throws Exception {
+    void start(GatewayPostgres shared, TestInfo test) throws Exception {
         boolean shortTimeouts = test.getTags().contains(SHORT_TIMEOUTS);
         String timeouts = shortTimeouts ? ", wake-timeout = 3s, pool.checkout-timeout = 3s" : "";
         Duration ttl = Duration.ofSeconds(shortTimeouts ? 6 : 600);
@@ -339,7 +339,7 @@ class FreezeTest {
             return query(
                     admin,
                     "SELECT coalesce(string_agg(concat_ws(' ', state, wait_event, query), '; '), '')"
-                            + " FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER
+                            + " FROM pg_stat_activity WHERE usename = '" + GatewayPostgres.USER
                             + "' AND xact_start IS NOT NULL");
         }
     }
@@ -371,7 +371,7 @@ class FreezeTest {
     }
 
     private void awaitProgress() throws SQLException {
-        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
+        try (Connection admin = postgres.adminOf(GatewayPostgres.DATABASE)) {
             int before = Integer.parseInt(query(admin, "SELECT coalesce(sum(n), 0) FROM moving"));
             Awaitility.await("work to go on")
                     .until(() -> Integer.parseInt(query(admin, "SELECT coalesce(sum(n), 0) FROM moving")) > before);
@@ -427,7 +427,7 @@ class FreezeTest {
         try (Connection admin = postgres.admin();
                 Statement statement = admin.createStatement();
                 ResultSet rows = statement.executeQuery(
-                        "SELECT pid FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER + "'")) {
+                        "SELECT pid FROM pg_stat_activity WHERE usename = '" + GatewayPostgres.USER + "'")) {
             Set<String> pids = new HashSet<>();
             while (rows.next()) {
                 pids.add(rows.getString(1));
@@ -439,7 +439,7 @@ class FreezeTest {
     private Process pgbench(String... options) throws Exception {
         List<String> command = new ArrayList<>(List.of("pgbench"));
         command.addAll(List.of(options));
-        command.add("host=localhost port=" + gateway.server.port() + " user=" + TestPostgres.USER
+        command.add("host=localhost port=" + gateway.server.port() + " user=" + GatewayPostgres.USER
                 + " dbname=app sslmode=require");
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("PGPASSWORD", GatewayFixture.PASSWORD);

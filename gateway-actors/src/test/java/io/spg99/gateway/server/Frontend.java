@@ -10,7 +10,7 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /** Messages of a client, and random sequences of them. */
-final class Frontend {
+public final class Frontend {
 
     private static final List<String> TEXTS = List.of(
             "SELECT 1",
@@ -60,7 +60,7 @@ final class Frontend {
         return message('Q', out -> string(out, sql));
     }
 
-    static byte[] parse(String name, String sql) {
+    public static byte[] parse(String name, String sql) {
         return message('P', out -> {
             string(out, name);
             string(out, sql);
@@ -69,7 +69,7 @@ final class Frontend {
     }
 
     /** With so many parameters, all of them 7. */
-    static byte[] bind(String portal, String name, int parameters) {
+    public static byte[] bind(String portal, String name, int parameters) {
         return message('B', out -> {
             string(out, portal);
             string(out, name);
@@ -96,7 +96,7 @@ final class Frontend {
         return named('D', kind, name);
     }
 
-    static byte[] close(char kind, String name) {
+    public static byte[] close(char kind, String name) {
         return named('C', kind, name);
     }
 
@@ -107,14 +107,14 @@ final class Frontend {
         });
     }
 
-    static byte[] execute(String portal, int rows) {
+    public static byte[] execute(String portal, int rows) {
         return message('E', out -> {
             string(out, portal);
             out.writeInt(rows);
         });
     }
 
-    static byte[] sync() {
+    public static byte[] sync() {
         return message('S', out -> {});
     }
 

@@ -3,7 +3,7 @@ package io.spg99.gateway.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,19 +33,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Slow.Sql
 @ExtendWith(SharedPostgres.class)
-class FuzzTest {
+public class FuzzTest {
 
     private static final int SEQUENCES = 30;
     private static final int MUTANTS = 15;
     private static final String END = "the end of the sequence";
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture gateway;
     private static Connection console;
     private static Connection somebodyElse;
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         gateway = new GatewayFixture(postgres, "pool.linger = 10s");
         gateway.databases.serverConnections(3);
@@ -66,16 +66,16 @@ class FuzzTest {
     }
 
     private static RawClient direct() throws IOException {
-        return new RawClient(postgres.port()).logInTrusted(TestPostgres.USER, TestPostgres.DATABASE);
+        return new RawClient(postgres.port()).logInTrusted(GatewayPostgres.USER, GatewayPostgres.DATABASE);
     }
 
     private static RawClient pooled() throws Exception {
         RawClient client = new RawClient(gateway.server.port());
-        client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+        client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
         return client.awaitReady();
     }
 
-    static byte[] joined(List<byte[]> messages) {
+    public static byte[] joined(List<byte[]> messages) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         messages.forEach(bytes::writeBytes);
         return bytes.toByteArray();
@@ -140,7 +140,7 @@ class FuzzTest {
                 ResultSet clients = statement.executeQuery("SHOW CLIENTS")) {
             boolean found = false;
             while (clients.next()) {
-                if (clients.getString("database").equals(TestPostgres.DATABASE)) {
+                if (clients.getString("database").equals(GatewayPostgres.DATABASE)) {
                     found = true;
                     if (!clients.getString("state").equals("idle")) {
                         return false;
@@ -239,7 +239,7 @@ class FuzzTest {
             try (RawClient client = new RawClient(gateway.server.port())) {
                 client.sslRequest().answer();
                 client.startTls()
-                        .startup(3 << 16, Map.of("user", TestPostgres.USER, "database", TestPostgres.DATABASE));
+                        .startup(3 << 16, Map.of("user", GatewayPostgres.USER, "database", GatewayPostgres.DATABASE));
                 client.message();
                 client.send(initial);
                 String error = client.message();

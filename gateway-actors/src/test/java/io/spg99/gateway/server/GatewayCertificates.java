@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.testing.TestCa;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.testsupport.TestCa;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -14,6 +14,7 @@ import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TemporaryLogin;
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.settings.GatewaySettings;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -36,11 +37,11 @@ import org.awaitility.Awaitility;
  * A Gateway before one PostgreSQL, with a directory of one tenant. Its pauses are short. Its timeouts are
  * longer than any wait of a test, so that they cannot satisfy one. A test that waits for a timeout overrides it.
  */
-final class GatewayFixture {
+public final class GatewayFixture {
 
-    static final String API_KEY = "key-of-an-administrator";
+    public static final String API_KEY = "key-of-an-administrator";
 
-    static final String PASSWORD = "s3cret-of-test";
+    public static final String PASSWORD = "s3cret-of-test";
 
     /** The database is a branch, and this is its own password. */
     static final String BRANCH_PASSWORD = "only-for-the-branch";
@@ -52,48 +53,48 @@ final class GatewayFixture {
     private static final String BRANCH_VERIFIER =
             VERIFIER.withPassword(BRANCH_PASSWORD).toStored();
 
-    volatile ActorTestKit actors = ActorTestKit.create();
-    final FakeDatabases databases;
-    final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    final TestPostgres postgres;
-    final GatewayServer server;
+    public volatile ActorTestKit actors = ActorTestKit.create();
+    public final FakeLeases databases;
+    public final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    public final GatewayPostgres postgres;
+    public final GatewayServer server;
     private final DatabaseLeases leases;
     volatile boolean directoryDown;
     volatile AddressRanges allowed = AddressRanges.NONE;
 
     /** Of the database. */
-    volatile PoolMode poolMode = PoolMode.TRANSACTION;
+    public volatile PoolMode poolMode = PoolMode.TRANSACTION;
 
-    volatile PoolMode rolePoolMode = PoolMode.TRANSACTION;
+    public volatile PoolMode rolePoolMode = PoolMode.TRANSACTION;
 
     /** The roles that can log in beside the owner, with the same password. */
-    final Set<String> roles = ConcurrentHashMap.newKeySet();
+    public final Set<String> roles = ConcurrentHashMap.newKeySet();
 
     /** The logins that end, by user. They have the same password. */
-    final Map<String, TenantDirectory.Tenant> logins = new ConcurrentHashMap<>();
+    public final Map<String, TenantDirectory.Tenant> logins = new ConcurrentHashMap<>();
 
     /** Each question about valid logins is answered when its stage from here completes. */
-    volatile Supplier<CompletionStage<?>> delayOfValidLogins = () -> CompletableFuture.completedFuture(true);
+    public volatile Supplier<CompletionStage<?>> delayOfValidLogins = () -> CompletableFuture.completedFuture(true);
 
-    GatewayFixture(TestPostgres postgres, String overrides) throws Exception {
+    public GatewayFixture(GatewayPostgres postgres, String overrides) throws Exception {
         this(postgres, overrides, (actors, databases) -> databases);
     }
 
     /** @param leases what the Gateway asks, in place of the fake */
     GatewayFixture(
-            TestPostgres postgres, String overrides, BiFunction<ActorTestKit, FakeDatabases, DatabaseLeases> leases)
+            GatewayPostgres postgres, String overrides, BiFunction<ActorTestKit, FakeLeases, DatabaseLeases> leases)
             throws Exception {
         this.postgres = postgres;
         if (!postgres.userIsOwner()) {
-            roles.add(TestPostgres.USER);
+            roles.add(GatewayPostgres.USER);
         }
-        databases = new FakeDatabases(postgres.port());
+        databases = new FakeLeases(postgres.port());
         this.leases = leases.apply(actors, databases);
         server = start(overrides);
     }
 
     /** One more Gateway of the same cluster, counted with the first. */
-    GatewayServer start(String overrides) throws Exception {
+    public GatewayServer start(String overrides) throws Exception {
         return start(settings(postgres, overrides));
     }
 
@@ -115,13 +116,13 @@ final class GatewayFixture {
     }
 
     /** Closes all server connections, as a sleep or a lost writer does, and lets the next generation begin. */
-    void replaceWriter(LeaseEvent.Reason reason) {
+    public void replaceWriter(LeaseEvent.Reason reason) {
         databases.revoke(reason);
         awaitMetric("spg99_pool_total_conns", 0);
         databases.awake();
     }
 
-    double metric(String name) {
+    public double metric(String name) {
         return metrics.scrape()
                 .lines()
                 .filter(line -> line.startsWith(name + " "))
@@ -130,13 +131,13 @@ final class GatewayFixture {
                 .orElseThrow();
     }
 
-    void awaitMetric(String name, double value) {
+    public void awaitMetric(String name, double value) {
         Awaitility.await(name + " to be " + value)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> metric(name) == value);
     }
 
-    static GatewaySettings settings(TestPostgres postgres, String overrides) {
+    static GatewaySettings settings(GatewayPostgres postgres, String overrides) {
         return settings(postgres.certificates(), overrides);
     }
 
@@ -206,7 +207,7 @@ final class GatewayFixture {
                 new TenantDirectory.Tenant(
                         role,
                         VERIFIER.toStored(),
-                        Map.of(TestPostgres.DATABASE, served()),
+                        Map.of(GatewayPostgres.DATABASE, served()),
                         postgres.owner(),
                         Optional.of(login)));
     }
@@ -232,8 +233,8 @@ final class GatewayFixture {
 
     static TenantDirectory oneTenant(PoolMode poolMode) {
         TenantDirectory.Tenant tenant = tenant(
-                TestPostgres.USER,
-                TestPostgres.USER,
+                GatewayPostgres.USER,
+                GatewayPostgres.USER,
                 new TenantDirectory.Database(
                         "db-1",
                         poolMode,
@@ -253,7 +254,7 @@ final class GatewayFixture {
                 user,
                 VERIFIER.toStored(),
                 Map.of(
-                        TestPostgres.DATABASE,
+                        GatewayPostgres.DATABASE,
                         served,
                         PARENT,
                         new TenantDirectory.Database(
@@ -269,9 +270,9 @@ final class GatewayFixture {
                 owner);
     }
 
-    Properties properties() {
+    public Properties properties() {
         Properties properties = new Properties();
-        properties.setProperty("user", TestPostgres.USER);
+        properties.setProperty("user", GatewayPostgres.USER);
         properties.setProperty("password", PASSWORD);
         properties.setProperty("sslmode", "verify-full");
         properties.setProperty("sslrootcert", postgres.certificates().ca().toString());
@@ -283,26 +284,26 @@ final class GatewayFixture {
     }
 
     /** To log in to the admin console. */
-    Properties administrator(String apiKey) {
+    public Properties administrator(String apiKey) {
         Properties properties = properties();
         properties.setProperty("user", "anybody");
         properties.setProperty("password", apiKey);
         return properties;
     }
 
-    Connection connect() throws SQLException {
+    public Connection connect() throws SQLException {
         return connect(properties());
     }
 
-    Connection connect(Properties properties) throws SQLException {
-        return connect(TestPostgres.DATABASE, properties);
+    public Connection connect(Properties properties) throws SQLException {
+        return connect(GatewayPostgres.DATABASE, properties);
     }
 
-    Connection connect(String database, Properties properties) throws SQLException {
+    public Connection connect(String database, Properties properties) throws SQLException {
         return DriverManager.getConnection("jdbc:postgresql://localhost:" + server.port() + "/" + database, properties);
     }
 
-    void stop() throws Exception {
+    public void stop() throws Exception {
         server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         actors.shutdownTestKit();
     }

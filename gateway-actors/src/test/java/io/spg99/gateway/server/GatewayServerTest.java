@@ -1,9 +1,9 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,7 +14,8 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.TenantDirectory;
-import io.spg99.testing.rules.Slow;
+import io.spg99.gateway.metrics.Traffic;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -58,7 +59,7 @@ import org.postgresql.copy.CopyManager;
 @Slow.Sql
 class GatewayServerTest {
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture usual;
     /** The usual one, unless the test has started its own. */
     private static GatewayFixture gateway;
@@ -66,7 +67,7 @@ class GatewayServerTest {
     private static ExecutorService clients;
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         usual = new GatewayFixture(postgres, "");
         gateway = usual;
@@ -101,7 +102,7 @@ class GatewayServerTest {
     void givenWriter_whenConnecting_thenQueriesRunAndLeaseIsGivenBack() throws Exception {
         try (Connection connection = gateway.connect()) {
             assertEquals("1", query(connection, "SELECT 1"));
-            assertEquals(TestPostgres.USER, query(connection, "SELECT current_user"));
+            assertEquals(GatewayPostgres.USER, query(connection, "SELECT current_user"));
             assertEquals("t", query(connection, "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"));
             await(
                     "a renewal with one connection",
@@ -149,7 +150,7 @@ class GatewayServerTest {
         assertEquals("28P01", known.getSQLState());
         assertEquals("28P01", unknown.getSQLState());
         assertEquals(
-                "FATAL: password authentication failed for user \"" + TestPostgres.USER + "\"", known.getMessage());
+                "FATAL: password authentication failed for user \"" + GatewayPostgres.USER + "\"", known.getMessage());
         assertEquals("FATAL: password authentication failed for user \"tnt_nobody\"", unknown.getMessage());
         assertTrue(plain.toString().contains("as in \"nobody_here.tnt_...\""), plain::toString);
         assertEquals(List.of(), gateway.databases.told(LeaseCommand.Acquire.class));
@@ -258,7 +259,7 @@ class GatewayServerTest {
     void givenWaitingClient_whenItGoesAway_thenTheWishIsWithdrawn() throws Exception {
         gateway.databases.asleep();
         try (RawClient client = new RawClient(gateway.server.port())) {
-            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             awaitAcquire();
         }
         await(
@@ -316,7 +317,7 @@ class GatewayServerTest {
         gateway.databases.awake();
         try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
-            assertEquals(TestPostgres.USER, query(connection, "SELECT current_user"));
+            assertEquals(GatewayPostgres.USER, query(connection, "SELECT current_user"));
             assertEquals(connects + 1, metric(CONNECTS));
         }
         awaitBackends(0);
@@ -340,7 +341,7 @@ class GatewayServerTest {
         gateway = new GatewayFixture(postgres, "wake-timeout = 5s");
         asleepAndCountConnects();
         try (RawClient client = new RawClient(gateway.server.port())) {
-            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             client.query("CREATE TABLE too_early ()");
             awaitAcquire();
             gateway.databases.coming();
@@ -360,7 +361,7 @@ class GatewayServerTest {
     void givenClientThatSpeaksEarly_whenGrantedAfterComing_thenItsWordsAreHeardInOrder() throws Exception {
         asleepAndCountConnects();
         try (RawClient client = new RawClient(gateway.server.port())) {
-            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             client.query("SELECT 40 + 2");
             awaitAcquire();
             gateway.databases.coming();
@@ -418,12 +419,12 @@ class GatewayServerTest {
         awaitAcquire();
         // Other classes use the same server, and have refused logins too.
         int logged = postgres.log().length();
-        postgres.admin("ALTER ROLE " + TestPostgres.USER + " NOLOGIN");
+        postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " NOLOGIN");
         try {
             gateway.databases.coming();
             await("a refused login", () -> postgres.log().substring(logged).contains("is not permitted to log in"));
         } finally {
-            postgres.admin("ALTER ROLE " + TestPostgres.USER + " LOGIN");
+            postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " LOGIN");
         }
         gateway.databases.awake();
         try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
@@ -439,8 +440,8 @@ class GatewayServerTest {
         awaitAcquire();
         gateway.databases.coming();
         awaitBackends(1);
-        postgres.admin(
-                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER + "'");
+        postgres.admin("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + GatewayPostgres.USER
+                + "'");
         awaitBackends(0);
         gateway.databases.awake();
         try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
@@ -453,7 +454,7 @@ class GatewayServerTest {
     void givenConnectionAhead_whenTheClientGoesAway_thenItIsClosed() throws Exception {
         asleepAndCountConnects();
         try (RawClient client = new RawClient(gateway.server.port())) {
-            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             awaitAcquire();
             gateway.databases.coming();
             awaitBackends(1);
@@ -493,7 +494,7 @@ class GatewayServerTest {
     void givenConnectionAhead_whenTheWaitIsCancelled_then57014AndItIsClosed() throws Exception {
         asleepAndCountConnects();
         try (RawClient client = new RawClient(gateway.server.port())) {
-            int[] key = client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            int[] key = client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             awaitAcquire();
             gateway.databases.coming();
             awaitBackends(1);
@@ -526,8 +527,8 @@ class GatewayServerTest {
     }
 
     private static void terminateBackends() throws SQLException {
-        postgres.admin(
-                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER + "'");
+        postgres.admin("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + GatewayPostgres.USER
+                + "'");
     }
 
     private static void awaitAcquire() {
@@ -543,12 +544,12 @@ class GatewayServerTest {
 
     private static String tenantBackends() throws SQLException {
         try (Connection admin = postgres.admin()) {
-            return query(admin, "SELECT count(*) FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER + "'");
+            return query(admin, "SELECT count(*) FROM pg_stat_activity WHERE usename = '" + GatewayPostgres.USER + "'");
         }
     }
 
     private static String tables(String name) throws SQLException {
-        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
+        try (Connection admin = postgres.adminOf(GatewayPostgres.DATABASE)) {
             return query(admin, "SELECT count(*) FROM pg_class WHERE relname = '" + name + "'");
         }
     }
@@ -718,7 +719,7 @@ class GatewayServerTest {
                 "psql",
                 "-X",
                 "-At",
-                "host=localhost port=" + gateway.server.port() + " user=" + TestPostgres.USER
+                "host=localhost port=" + gateway.server.port() + " user=" + GatewayPostgres.USER
                         + " dbname=app sslmode=verify-full channel_binding=require sslrootcert="
                         + postgres.certificates().ca(),
                 "-c",
@@ -1033,7 +1034,7 @@ class GatewayServerTest {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 RawClient client = new RawClient(gateway.server.port())) {
             gateway.databases.awakeAt(silent.getLocalPort());
-            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
 
             String notice = client.message();
 

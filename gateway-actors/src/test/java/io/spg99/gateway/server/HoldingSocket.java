@@ -16,16 +16,16 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** PostgreSQL's Unix socket, behind which what a backend says can be held back until it has said its last. */
-final class HoldingSocket implements AutoCloseable {
+public final class HoldingSocket implements AutoCloseable {
 
-    private final TestPostgres postgres;
+    private final GatewayPostgres postgres;
     private final Path directory;
     private final ServerSocketChannel listening;
     private final AtomicInteger ended = new AtomicInteger();
     private volatile int accepted;
     private volatile int held;
 
-    HoldingSocket(TestPostgres postgres) throws IOException {
+    public HoldingSocket(GatewayPostgres postgres) throws IOException {
         this.postgres = postgres;
         directory = Files.createTempDirectory("spg99-holding");
         listening = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -33,7 +33,7 @@ final class HoldingSocket implements AutoCloseable {
         Thread.ofVirtual().start(this::accept);
     }
 
-    Path path() {
+    public Path path() {
         return directory.resolve("socket");
     }
 
@@ -43,7 +43,7 @@ final class HoldingSocket implements AutoCloseable {
     }
 
     /** Returns how many connections have ended in both directions. */
-    int closed() {
+    public int closed() {
         return ended.get() / 2;
     }
 

@@ -1,13 +1,13 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.PooledByteBufAllocator;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,12 +38,12 @@ class HostileClientsTest {
 
     private static final int VERSION_3 = 3 << 16;
     private static final Map<String, String> PARAMETERS =
-            Map.of("user", TestPostgres.USER, "database", TestPostgres.DATABASE);
+            Map.of("user", GatewayPostgres.USER, "database", GatewayPostgres.DATABASE);
 
-    private final TestPostgres postgres;
+    private final GatewayPostgres postgres;
     private final Deque<GatewayFixture> started = new ArrayDeque<>();
 
-    HostileClientsTest(TestPostgres postgres) {
+    HostileClientsTest(GatewayPostgres postgres) {
         this.postgres = postgres;
     }
 
@@ -90,7 +90,7 @@ class HostileClientsTest {
         double delayed = delays();
         assertServes();
         began = System.nanoTime();
-        logInWrongly(TestPostgres.USER);
+        logInWrongly(GatewayPostgres.USER);
         assertEquals(delayed, delays());
         assertServes();
         assertTrue(millisSince(began) >= 600);
@@ -100,7 +100,7 @@ class HostileClientsTest {
     void givenAPoolThatHasTriedAnOldPassword_whenTheDelayHasPassedSince_thenTheRightOneDoesNotWait() throws Exception {
         start("login-backoff { free-failures = 1, first = 50ms, longest = 50ms }");
         for (int i = 0; i < 10; i++) {
-            logInWrongly(TestPostgres.USER);
+            logInWrongly(GatewayPostgres.USER);
         }
         long lastWrong = System.nanoTime();
         double delayed = delays();
@@ -114,12 +114,12 @@ class HostileClientsTest {
     @Test
     void givenAGuesserThatLeavesEarly_thenNoneOfItsPasswordsIsChecked() throws Exception {
         start("login-backoff { free-failures = 0, first = 5m, longest = 5m }");
-        logInWrongly(TestPostgres.USER);
+        logInWrongly(GatewayPostgres.USER);
 
         for (String guess : List.of(GatewayFixture.PASSWORD, "wrong", GatewayFixture.PASSWORD)) {
             double delayed = delays();
             try (RawClient guesser = raw()) {
-                guesser.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, guess);
+                guesser.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, guess);
                 gateway().awaitMetric("spg99_gateway_login_delays_total", delayed + 1);
             }
         }
@@ -153,7 +153,7 @@ class HostileClientsTest {
         for (int i = 0; i < 100; i++) {
             RawClient client = raw();
             waiting.push(client);
-            client.sendPassword("nobody_here", TestPostgres.DATABASE, "wrong");
+            client.sendPassword("nobody_here", GatewayPostgres.DATABASE, "wrong");
         }
         Awaitility.await("all of them to wait").until(() -> delays() == 100);
         assertServes();
@@ -315,7 +315,7 @@ class HostileClientsTest {
         try (RawClient client = raw()) {
             assertEquals('N', client.packet(80877104).answer());
             assertEquals('S', client.sslRequest().answer());
-            client.startTls().startup(VERSION_3 + 9, Map.of("user", TestPostgres.USER, "_pq_.option", "1"));
+            client.startTls().startup(VERSION_3 + 9, Map.of("user", GatewayPostgres.USER, "_pq_.option", "1"));
             String negotiation = client.message();
             assertEquals("v\n\u0003\n\u0002\n\n\n\u0001_pq_.option\n", negotiation);
             assertEquals("R\n\n\n\nSCRAM-SHA-256-PLUS\nSCRAM-SHA-256\n\n", client.message());
@@ -337,7 +337,7 @@ class HostileClientsTest {
         }
         try (RawClient client = raw()) {
             client.sslRequest().answer();
-            client.startTls().startup(VERSION_3, Map.of("user", TestPostgres.USER, "_pq_.option", "1"));
+            client.startTls().startup(VERSION_3, Map.of("user", GatewayPostgres.USER, "_pq_.option", "1"));
             assertEquals("v\n\u0003\n\n\n\n\n\u0001_pq_.option\n", client.message());
         }
     }
@@ -425,7 +425,7 @@ class HostileClientsTest {
                 admin.message();
                 admin.sendSasl("", GatewayFixture.API_KEY + "\0");
                 assertTrue(admin.message().startsWith("R"));
-                sibling.sendPassword(TestPostgres.USER, GatewayFixture.PARENT, GatewayFixture.PASSWORD);
+                sibling.sendPassword(GatewayPostgres.USER, GatewayFixture.PARENT, GatewayFixture.PASSWORD);
                 sibling.message();
                 assertTrue(sibling.message().startsWith("R"));
             }
@@ -487,7 +487,7 @@ class HostileClientsTest {
         try (RawClient waiting = new RawClient(gateway().server.port());
                 RawClient asked = new RawClient(gateway().server.port());
                 RawClient early = new RawClient(gateway().server.port())) {
-            waiting.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            waiting.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             assertTrue(waiting.message().contains("v="), "the end of SCRAM");
             asked.sslRequest().answer();
             asked.startTls().startup(VERSION_3, PARAMETERS).message();

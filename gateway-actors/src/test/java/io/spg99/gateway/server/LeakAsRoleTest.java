@@ -1,12 +1,12 @@
 package io.spg99.gateway.server;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 
 @Slow.Sql
 @AsAnotherRole
 class LeakAsRoleTest extends LeakTest {
 
-    LeakAsRoleTest(TestPostgres postgres) throws Exception {
+    LeakAsRoleTest(GatewayPostgres postgres) throws Exception {
         super(postgres);
     }
 }

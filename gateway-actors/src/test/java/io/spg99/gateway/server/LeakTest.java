@@ -3,9 +3,9 @@ package io.spg99.gateway.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -130,7 +130,7 @@ class LeakTest {
 
     private int number;
 
-    LeakTest(TestPostgres postgres) throws Exception {
+    LeakTest(GatewayPostgres postgres) throws Exception {
         gateway = new GatewayFixture(postgres, "pool.size = " + SERVER_CONNECTIONS);
     }
 

@@ -1,14 +1,14 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.gateway.lease.LeaseCommand;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.ExecutorService;
@@ -31,7 +31,7 @@ class MembershipTest {
     private GatewayFixture gateway;
 
     @BeforeEach
-    void start(TestPostgres postgres) throws Exception {
+    void start(GatewayPostgres postgres) throws Exception {
         gateway = new GatewayFixture(postgres, "pool.linger = 5s");
         gateway.databases.awake();
     }

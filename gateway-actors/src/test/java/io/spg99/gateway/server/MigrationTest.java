@@ -1,9 +1,9 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -162,8 +162,8 @@ class MigrationTest extends TwoServerConnections {
     }
 
     private void migrate(String sql) throws SQLException {
-        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
-            execute(admin, "SET ROLE " + TestPostgres.USER + "; " + sql);
+        try (Connection admin = postgres.adminOf(GatewayPostgres.DATABASE)) {
+            execute(admin, "SET ROLE " + GatewayPostgres.USER + "; " + sql);
         }
     }
 
@@ -183,9 +183,9 @@ class MigrationTest extends TwoServerConnections {
 
         Session() throws Exception {
             clients.addAll(List.of(pooled, direct));
-            pooled.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            pooled.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             pooled.awaitReady();
-            direct.logInTrusted(TestPostgres.USER, TestPostgres.DATABASE);
+            direct.logInTrusted(GatewayPostgres.USER, GatewayPostgres.DATABASE);
         }
 
         Session prepare(String name, String sql) throws IOException {

@@ -1,8 +1,8 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -45,7 +45,7 @@ class PoolingTest {
 
     private static final String SESSION_MODE = "-c spg99.pool_mode=session";
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture usual;
     /** The usual one, unless the test has started its own. */
     private static GatewayFixture gateway;
@@ -55,7 +55,7 @@ class PoolingTest {
     private final List<Connection> open = new ArrayList<>();
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         usual = new GatewayFixture(postgres, "pool.linger = 0s");
         gateway = usual;
@@ -224,7 +224,7 @@ class PoolingTest {
     @Test
     void givenARoleAtItsLimit_whenASessionOfItsOwnLogsIn_thenItGetsPostgresError() throws Exception {
         limit(5);
-        postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT 1");
+        postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " CONNECTION LIMIT 1");
         try {
             Connection first = connectWith("options", SESSION_MODE);
             SQLException error = assertThrows(SQLException.class, () -> connectWith("options", SESSION_MODE));
@@ -233,7 +233,7 @@ class PoolingTest {
             first.close();
             assertEquals("1", query(connectWith("options", SESSION_MODE), "SELECT 1"));
         } finally {
-            postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
+            postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " CONNECTION LIMIT -1");
         }
     }
 
@@ -241,18 +241,18 @@ class PoolingTest {
     void givenADatabaseAtItsLimitByIdleConnections_whenASessionOfItsOwnLogsIn_thenTheyAreClosed() throws Exception {
         limit(5);
         assertEquals("1", query(connect(), "SELECT 1"));
-        postgres.admin("ALTER DATABASE " + TestPostgres.DATABASE + " CONNECTION LIMIT 1");
+        postgres.admin("ALTER DATABASE " + GatewayPostgres.DATABASE + " CONNECTION LIMIT 1");
         try {
             assertEquals("1", query(connectWith("options", SESSION_MODE), "SELECT 1"));
         } finally {
-            postgres.admin("ALTER DATABASE " + TestPostgres.DATABASE + " CONNECTION LIMIT -1");
+            postgres.admin("ALTER DATABASE " + GatewayPostgres.DATABASE + " CONNECTION LIMIT -1");
         }
     }
 
     @Test
     void givenAParameterThatOnlyTheOwnerMaySet_whenClientsHaveAnotherRole_thenEachKeepsItsOwnValue() throws Exception {
-        postgres.admin("GRANT SET ON PARAMETER session_replication_role TO " + TestPostgres.USER);
-        postgres.admin("CREATE ROLE lesser ROLE " + TestPostgres.USER);
+        postgres.admin("GRANT SET ON PARAMETER session_replication_role TO " + GatewayPostgres.USER);
+        postgres.admin("CREATE ROLE lesser ROLE " + GatewayPostgres.USER);
         try {
             Connection loads = connectWith("options", "-c session_replication_role=replica");
             Connection other = connect();
@@ -262,16 +262,16 @@ class PoolingTest {
             assertEquals("lesser replica", query(loads, state));
             assertEquals("lesser origin", query(other, state));
             assertEquals("lesser replica", query(loads, state));
-            assertEquals(TestPostgres.USER + " origin", query(connect(), state));
+            assertEquals(GatewayPostgres.USER + " origin", query(connect(), state));
         } finally {
             postgres.admin("DROP ROLE lesser");
-            postgres.admin("REVOKE SET ON PARAMETER session_replication_role FROM " + TestPostgres.USER);
+            postgres.admin("REVOKE SET ON PARAMETER session_replication_role FROM " + GatewayPostgres.USER);
         }
     }
 
     @Test
     void givenARoleAtItsLimit_thenPooledClientsWaitBriefly_andGetPostgresError() throws Exception {
-        postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT 0");
+        postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " CONNECTION LIMIT 0");
         try {
             double timeouts = metric("spg99_pool_checkout_timeouts_total");
             SQLException error = assertThrows(SQLException.class, this::connect);
@@ -280,10 +280,10 @@ class PoolingTest {
             assertTrue(error.toString().contains("too many connections for role"), error.toString());
             Future<Connection> waiting = clients.submit(() -> connect());
             assertStillWaits(waiting);
-            postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
+            postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " CONNECTION LIMIT -1");
             assertEquals("1", query(waiting.get(HANG_SECONDS, TimeUnit.SECONDS), "SELECT 1"));
         } finally {
-            postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
+            postgres.admin("ALTER ROLE " + GatewayPostgres.USER + " CONNECTION LIMIT -1");
         }
     }
 
@@ -368,16 +368,16 @@ class PoolingTest {
     void givenRole_whenClientsTakeTurns_thenEachHasItsOwn() throws Exception {
         postgres.admin("DROP ROLE IF EXISTS other_role");
         postgres.admin("CREATE ROLE other_role");
-        postgres.admin("GRANT other_role TO " + TestPostgres.USER);
+        postgres.admin("GRANT other_role TO " + GatewayPostgres.USER);
         Connection one = connect();
         Connection two = connect();
         execute(one, "SET ROLE other_role");
         for (int i = 0; i < 2; i++) {
             assertEquals("other_role", query(one, "SELECT current_user"));
-            assertEquals(TestPostgres.USER, query(two, "SELECT current_user"));
+            assertEquals(GatewayPostgres.USER, query(two, "SELECT current_user"));
         }
         execute(one, "RESET ROLE");
-        assertEquals(TestPostgres.USER, query(one, "SELECT current_user"));
+        assertEquals(GatewayPostgres.USER, query(one, "SELECT current_user"));
     }
 
     // ---- prepared statements
@@ -560,7 +560,7 @@ class PoolingTest {
             value = {"BEGIN", "BEGIN; SELECT 1/0", "BEGIN; CREATE TABLE broken (i int); COPY broken FROM STDIN"})
     void givenClientThatVanishesInTheMiddle_thenTheNextFindsNothingOfIt(String sql) throws Exception {
         try (RawClient raw = new RawClient(gateway.server.port())) {
-            raw.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            raw.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             String message = raw.message();
             while (!message.startsWith("Z")) {
                 message = raw.message();
@@ -763,7 +763,7 @@ class PoolingTest {
     void givenDeallocateThatIsPassedOverAfterAnError_thenTheStatementIsThereForTheNextBatch() throws Exception {
         gateway.databases.awake();
         try (RawClient raw = new RawClient(gateway.server.port())) {
-            raw.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            raw.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             raw.awaitReady()
                     .send(Frontend.parse("a", "SELECT 'still there'"))
                     .send(Frontend.sync())

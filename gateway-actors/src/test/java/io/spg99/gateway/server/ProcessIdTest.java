@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -18,12 +18,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A backend's process ID and application_name never stand for the wrong client. */
-class ProcessIdTest extends TwoServerConnections {
+public class ProcessIdTest extends TwoServerConnections {
 
     private static final String ASK = "SELECT pg_backend_pid()";
 
     /** Finds the backend's process ID without a reservation. */
-    static final String PEEK = "SELECT pid FROM pg_stat_activity WHERE state = 'active' AND query = current_query()";
+    public static final String PEEK =
+            "SELECT pid FROM pg_stat_activity WHERE state = 'active' AND query = current_query()";
 
     @AfterEach
     @Override

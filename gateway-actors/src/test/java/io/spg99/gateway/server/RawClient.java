@@ -1,6 +1,6 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
 
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -29,7 +29,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /** A client that says what no driver would. */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
 
     /** Made once for each password and salt: tests log in hundreds of times. */
     private static final Map<String, byte[]> SALTED = new ConcurrentHashMap<>();
@@ -38,7 +38,7 @@ final class RawClient implements AutoCloseable {
     private DataInputStream in;
     private DataOutputStream out;
 
-    RawClient(int port) throws IOException {
+    public RawClient(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(HANG_MILLIS);
         // Messages are written in parts, of which the second would wait 40 ms for the acknowledgement of the first.
@@ -47,14 +47,14 @@ final class RawClient implements AutoCloseable {
         out = new DataOutputStream(socket.getOutputStream());
     }
 
-    RawClient send(byte[] bytes) throws IOException {
+    public RawClient send(byte[] bytes) throws IOException {
         out.write(bytes);
         out.flush();
         return this;
     }
 
     /** A packet without a type: its length, then these words. */
-    RawClient packet(int... words) throws IOException {
+    public RawClient packet(int... words) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream data = new DataOutputStream(bytes);
         data.writeInt(4 + 4 * words.length);
@@ -64,11 +64,11 @@ final class RawClient implements AutoCloseable {
         return send(bytes.toByteArray());
     }
 
-    RawClient sslRequest() throws IOException {
+    public RawClient sslRequest() throws IOException {
         return packet(80877103);
     }
 
-    RawClient startup(int version, Map<String, String> parameters) throws IOException {
+    public RawClient startup(int version, Map<String, String> parameters) throws IOException {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         for (Map.Entry<String, String> parameter : parameters.entrySet()) {
             body.write((parameter.getKey() + "\0" + parameter.getValue() + "\0").getBytes(StandardCharsets.UTF_8));
@@ -80,11 +80,11 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Waits for the one-byte answer to a request. */
-    char answer() throws IOException {
+    public char answer() throws IOException {
         return (char) in.readByte();
     }
 
-    RawClient startTls() throws Exception {
+    public RawClient startTls() throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, new TrustManager[] {new TrustAll()}, null);
         return startTls(context, "TLSv1.3");
@@ -107,7 +107,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Reads one message: its type, and its body with zeros as line ends. */
-    String message() throws IOException {
+    public String message() throws IOException {
         char type = (char) in.readByte();
         byte[] body = new byte[in.readInt() - 4];
         in.readFully(body);
@@ -119,7 +119,7 @@ final class RawClient implements AutoCloseable {
      *
      * @return process id and secret for a cancel request
      */
-    int[] logIn(String user, String database, String password) throws Exception {
+    public int[] logIn(String user, String database, String password) throws Exception {
         sendPassword(user, database, password);
         message();
         message();
@@ -133,7 +133,7 @@ final class RawClient implements AutoCloseable {
         sendPassword(Map.of("user", user, "database", database), password);
     }
 
-    void sendPassword(Map<String, String> parameters, String password) throws Exception {
+    public void sendPassword(Map<String, String> parameters, String password) throws Exception {
         sslRequest().answer();
         startTls().startup(3 << 16, parameters);
         message();
@@ -182,7 +182,7 @@ final class RawClient implements AutoCloseable {
         return awaitReady();
     }
 
-    RawClient awaitReady() throws IOException {
+    public RawClient awaitReady() throws IOException {
         while (message().charAt(0) != 'Z') {}
         return this;
     }
@@ -210,7 +210,7 @@ final class RawClient implements AutoCloseable {
         send(bytes);
     }
 
-    RawClient query(String sql) throws IOException {
+    public RawClient query(String sql) throws IOException {
         byte[] bytes = (sql + "\0").getBytes(StandardCharsets.UTF_8);
         out.writeByte('Q');
         out.writeInt(4 + bytes.length);
@@ -218,7 +218,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Waits for the end; what comes before is of no interest. */
-    boolean closed() throws IOException {
+    public boolean closed() throws IOException {
         try {
             while (in.read() >= 0) {}
             return true;

@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,8 +10,8 @@ import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.gateway.lease.ReplicaRoutes.Replica;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -44,13 +44,13 @@ class ReadRoutingTest {
 
     private static final String SESSION_MODE = "-c spg99.pool_mode=session";
 
-    private static TestPostgres shared;
-    private static TestPostgres standby;
+    private static GatewayPostgres shared;
+    private static GatewayPostgres standby;
 
     private GatewayFixture gateway;
 
     @BeforeAll
-    static void startStandby(TestPostgres postgres) throws Exception {
+    static void startStandby(GatewayPostgres postgres) throws Exception {
         shared = postgres;
         standby = postgres.newStandby();
     }
@@ -75,8 +75,8 @@ class ReadRoutingTest {
         gateway.stop();
     }
 
-    private static Replica replica(TestPostgres server, boolean usable) {
-        return new Replica("at " + server.port(), FakeDatabases.at(server.port()), 10, usable);
+    private static Replica replica(GatewayPostgres server, boolean usable) {
+        return new Replica("at " + server.port(), FakeLeases.at(server.port()), 10, usable);
     }
 
     private void route(Replica... replicas) {
@@ -87,14 +87,14 @@ class ReadRoutingTest {
         Properties properties = gateway.properties();
         properties.setProperty("options", options);
         properties.setProperty("prepareThreshold", "1");
-        return gateway.connect(TestPostgres.DATABASE + ".read", properties);
+        return gateway.connect(GatewayPostgres.DATABASE + ".read", properties);
     }
 
     private static int port(Connection connection) throws SQLException {
         return Integer.parseInt(query(connection, "SHOW port"));
     }
 
-    private static void awaitMove(Connection connection, TestPostgres to) {
+    private static void awaitMove(Connection connection, GatewayPostgres to) {
         Awaitility.await("the move").until(() -> port(connection) == to.port());
     }
 
@@ -135,7 +135,7 @@ class ReadRoutingTest {
     void givenAReplicaThatIsSlowToStart_thenTheNoticeNamesIt() throws Exception {
         gateway.databases.route(Optional.of(new ReplicaRoutes(List.of(), true)));
         try (RawClient client = new RawClient(gateway.server.port())) {
-            client.logIn(TestPostgres.USER, TestPostgres.DATABASE + ".read", GatewayFixture.PASSWORD);
+            client.logIn(GatewayPostgres.USER, GatewayPostgres.DATABASE + ".read", GatewayFixture.PASSWORD);
 
             String notice = client.message();
 
@@ -191,8 +191,8 @@ class ReadRoutingTest {
             try (Connection leader = reader(mode)) {
                 execute(leader, "BEGIN ISOLATION LEVEL REPEATABLE READ");
                 String snapshot = query(leader, "SELECT pg_catalog.pg_export_snapshot()");
-                TestPostgres exporting = port(leader) == shared.port() ? shared : standby;
-                TestPostgres other = exporting == shared ? standby : shared;
+                GatewayPostgres exporting = port(leader) == shared.port() ? shared : standby;
+                GatewayPostgres other = exporting == shared ? standby : shared;
                 try (Connection first = reader(mode);
                         Connection second = reader("")) {
                     for (Connection worker : List.of(first, second)) {
@@ -219,8 +219,8 @@ class ReadRoutingTest {
         Properties properties = gateway.properties();
         properties.setProperty("ApplicationName", "pg_dump");
         properties.setProperty("assumeMinServerVersion", "17");
-        try (Connection first = gateway.connect(TestPostgres.DATABASE + ".read", properties);
-                Connection second = gateway.connect(TestPostgres.DATABASE + ".read", properties)) {
+        try (Connection first = gateway.connect(GatewayPostgres.DATABASE + ".read", properties);
+                Connection second = gateway.connect(GatewayPostgres.DATABASE + ".read", properties)) {
             route(replica(shared, true), replica(standby, true));
 
             awaitMove(first, shared);

@@ -1,14 +1,14 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -34,11 +34,11 @@ class ReplicationConnectionTest {
     private Connection admin;
 
     @BeforeEach
-    void start(TestPostgres postgres) throws Exception {
+    void start(GatewayPostgres postgres) throws Exception {
         // A slot becomes free in these tests only if the Gateway does not wait for the end of its stream.
         gateway = new GatewayFixture(postgres, "abandoned-query-grace = 10m");
         gateway.databases.awake();
-        admin = postgres.adminOf(TestPostgres.DATABASE);
+        admin = postgres.adminOf(GatewayPostgres.DATABASE);
         execute(admin, "CREATE TABLE streamed (value text); CREATE PUBLICATION streamed FOR TABLE streamed");
     }
 
@@ -59,7 +59,7 @@ class ReplicationConnectionTest {
     }
 
     private Connection consumer() throws SQLException {
-        return connect(TestPostgres.DATABASE, "database");
+        return connect(GatewayPostgres.DATABASE, "database");
     }
 
     private static PGReplicationStream stream(Connection consumer) throws SQLException {
@@ -270,8 +270,8 @@ class ReplicationConnectionTest {
     @Test
     void givenALoginThatCannotStream_thenItsHintSaysWhatToDoAndNothingWakes() {
         assertRefused(GatewayFixture.PARENT, "database", "--logical-replication on");
-        assertRefused(TestPostgres.DATABASE, "true", "pg_dump");
-        assertRefused(TestPostgres.DATABASE + ".read", "database", "ordinary DSN");
+        assertRefused(GatewayPostgres.DATABASE, "true", "pg_dump");
+        assertRefused(GatewayPostgres.DATABASE + ".read", "database", "ordinary DSN");
         assertEquals(List.of(), gateway.databases.told(LeaseCommand.class));
     }
 

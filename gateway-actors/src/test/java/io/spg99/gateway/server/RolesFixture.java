@@ -1,13 +1,13 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.gateway.login.TemporaryLogin;
-import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -28,25 +28,25 @@ import org.junit.jupiter.api.function.Executable;
 
 /** The base of tests with clients of several roles. Each test has its own Gateway and its own roles. */
 @ExtendWith(SharedPostgres.class)
-abstract class RolesFixture {
+public abstract class RolesFixture {
 
-    static final String OWNER = TestPostgres.USER;
+    public static final String OWNER = GatewayPostgres.USER;
 
     /** The lease's limit, of which one connection is the reserve. */
-    static final int LIMIT = 6;
+    public static final int LIMIT = 6;
 
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
-    TestPostgres postgres;
-    GatewayFixture gateway;
-    String web;
-    String report;
+    public GatewayPostgres postgres;
+    public GatewayFixture gateway;
+    public String web;
+    public String report;
 
-    final ExecutorService background = Executors.newCachedThreadPool();
+    public final ExecutorService background = Executors.newCachedThreadPool();
     private final List<Connection> open = new CopyOnWriteArrayList<>();
 
     @BeforeEach
-    void start(TestPostgres shared) throws Exception {
+    void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         gateway = new GatewayFixture(postgres, "");
         gateway.databases.serverConnections(LIMIT);
@@ -64,7 +64,7 @@ abstract class RolesFixture {
         background.shutdownNow();
     }
 
-    String newRole() throws SQLException {
+    public String newRole() throws SQLException {
         String role = "role_" + NUMBERS.incrementAndGet();
         postgres.admin("CREATE ROLE " + role + " LOGIN");
         gateway.roles.add(role);
@@ -72,7 +72,7 @@ abstract class RolesFixture {
     }
 
     /** Returns the user of a new temporary login. */
-    String login(String role, Duration lifetime, boolean readOnly) {
+    public String login(String role, Duration lifetime, boolean readOnly) {
         String id = UUID.randomUUID().toString().replace("-", "").substring(0, TemporaryLogin.ID_LENGTH);
         String user = TemporaryLogin.user(id, "tnt_0123456789");
         gateway.addLogin(
@@ -83,7 +83,7 @@ abstract class RolesFixture {
         return user;
     }
 
-    Connection connect(String role, String... keysAndValues) throws SQLException {
+    public Connection connect(String role, String... keysAndValues) throws SQLException {
         Properties properties = TwoServerConnections.with(gateway.properties(), keysAndValues);
         properties.setProperty("user", role);
         Connection connection = gateway.connect(properties);
@@ -93,36 +93,36 @@ abstract class RolesFixture {
 
     RawClient logIn(String role) throws Exception {
         RawClient client = new RawClient(gateway.server.port());
-        client.logIn(role, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+        client.logIn(role, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
         return client.awaitReady();
     }
 
     /** Returns a client that holds a server connection until it commits. */
-    Connection inTransaction(String role) throws SQLException {
+    public Connection inTransaction(String role) throws SQLException {
         Connection client = connect(role);
         execute(client, "BEGIN");
         return client;
     }
 
     /** Runs a statement past the Gateway, which learns of it as little as of one at another Gateway. */
-    void elsewhere(String sql) throws SQLException {
-        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
+    public void elsewhere(String sql) throws SQLException {
+        try (Connection admin = postgres.adminOf(GatewayPostgres.DATABASE)) {
             execute(admin, sql);
         }
     }
 
-    int backendsOf(String role) throws SQLException {
+    public int backendsOf(String role) throws SQLException {
         try (Connection admin = postgres.admin()) {
             return Integer.parseInt(
                     query(admin, "SELECT count(*) FROM pg_stat_activity WHERE usename = '" + role + "'"));
         }
     }
 
-    static void await(String what, Callable<Boolean> condition) {
+    public static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what).pollInterval(Duration.ofMillis(10)).until(condition);
     }
 
-    static void assertFails(String state, String text, Executable action) {
+    public static void assertFails(String state, String text, Executable action) {
         SQLException error = assertThrows(SQLException.class, action);
         assertEquals(state, error.getSQLState(), error.toString());
         assertTrue(error.toString().contains(text), error.toString());

@@ -22,7 +22,7 @@ class ScramConformanceTest {
 
     private static final Pattern SQL_STATE = Pattern.compile("\nC(\\w{5})\n");
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture gateway;
     private static GatewayServer optionalTls;
 
@@ -30,10 +30,10 @@ class ScramConformanceTest {
     private record Exchange(String mechanism, String header, String bare, String binding, String rest) {}
 
     @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
+    static void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         postgres.admin(
-                "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(TestPostgres.WITH_PASSWORD, GatewayFixture.PASSWORD));
+                "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(GatewayPostgres.WITH_PASSWORD, GatewayFixture.PASSWORD));
         gateway = new GatewayFixture(postgres, "");
         optionalTls = gateway.start(GatewayFixture.settings(postgres, "").withPlaintext());
     }
@@ -78,10 +78,10 @@ class ScramConformanceTest {
             throws Exception {
         Exchange exchange = new Exchange(mechanism, header, bare, binding, rest);
 
-        assertEquals(plain, outcome(postgres.port(), TestPostgres.WITH_PASSWORD, false, exchange), "stock");
-        assertEquals(tls, outcome(postgres.port(), TestPostgres.WITH_PASSWORD, true, exchange), "stock with TLS");
-        assertEquals(plain, outcome(optionalTls.port(), TestPostgres.USER, false, exchange), "Gateway");
-        assertEquals(tls, outcome(optionalTls.port(), TestPostgres.USER, true, exchange), "Gateway with TLS");
+        assertEquals(plain, outcome(postgres.port(), GatewayPostgres.WITH_PASSWORD, false, exchange), "stock");
+        assertEquals(tls, outcome(postgres.port(), GatewayPostgres.WITH_PASSWORD, true, exchange), "stock with TLS");
+        assertEquals(plain, outcome(optionalTls.port(), GatewayPostgres.USER, false, exchange), "Gateway");
+        assertEquals(tls, outcome(optionalTls.port(), GatewayPostgres.USER, true, exchange), "Gateway with TLS");
     }
 
     private static String outcome(int port, String user, boolean tls, Exchange exchange) throws Exception {
@@ -90,7 +90,7 @@ class ScramConformanceTest {
                 client.sslRequest().answer();
                 client.startTls();
             }
-            client.startup(3 << 16, Map.of("user", user, "database", TestPostgres.DATABASE));
+            client.startup(3 << 16, Map.of("user", user, "database", GatewayPostgres.DATABASE));
             assertEquals(tls, client.message().contains("SCRAM-SHA-256-PLUS"));
             client.sendSasl(exchange.mechanism() + "\0", exchange.header() + exchange.bare());
             String answer = client.message();

@@ -1,6 +1,6 @@
 package io.spg99.gateway.server;
 
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 
 @Slow.Sql
 @AsAnotherRole

@@ -1,16 +1,16 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -68,7 +68,7 @@ class SequenceValuesTest extends TwoServerConnections {
 
     private Connection connectDirectly(String... keysAndValues) throws SQLException {
         String url = "jdbc:postgresql://127.0.0.1:%d/%s?sslmode=disable&user=%s"
-                .formatted(postgres.port(), TestPostgres.DATABASE, TestPostgres.USER);
+                .formatted(postgres.port(), GatewayPostgres.DATABASE, GatewayPostgres.USER);
         Connection connection = DriverManager.getConnection(url, with(new Properties(), keysAndValues));
         open.add(connection);
         return connection;
@@ -187,7 +187,7 @@ class SequenceValuesTest extends TwoServerConnections {
 
     @Test
     void givenARoleWithoutRightsOnTheSequence_thenItCannotReadTheCarriedValue() throws Exception {
-        postgres.admin("CREATE ROLE no_sequences; GRANT no_sequences TO " + TestPostgres.USER);
+        postgres.admin("CREATE ROLE no_sequences; GRANT no_sequences TO " + GatewayPostgres.USER);
         Connection client = connectWith();
         execute(client, "CREATE SEQUENCE guarded; SELECT nextval('guarded'); SET ROLE no_sequences");
         gateway.replaceWriter(LeaseEvent.Reason.STOPPED);

@@ -12,7 +12,7 @@ class SessionLibraryTest {
 
     @Test
     void givenAServerWithoutTheLibrary_whenAClientLogsIn_thenItIsRefused() throws Exception {
-        TestPostgres postgres = new TestPostgres(TestPostgres.Library.NONE);
+        GatewayPostgres postgres = new GatewayPostgres(GatewayPostgres.Library.NONE);
         GatewayFixture gateway = new GatewayFixture(postgres, "");
         try {
             gateway.databases.awake();

@@ -9,15 +9,15 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * One PostgreSQL for all test classes of a run, started by the first that asks for it. The classes that are marked
  * {@link AsAnotherRole} share a second one.
  */
-final class SharedPostgres implements ParameterResolver {
+public final class SharedPostgres implements ParameterResolver {
 
     /** Closed by JUnit at the end of the run. */
     private static final class Running implements AutoCloseable {
-        private final TestPostgres postgres;
+        private final GatewayPostgres postgres;
 
         Running(boolean anotherOwner) {
             try {
-                postgres = anotherOwner ? TestPostgres.ownedByAnotherRole() : new TestPostgres();
+                postgres = anotherOwner ? GatewayPostgres.ownedByAnotherRole() : new GatewayPostgres();
             } catch (Exception e) {
                 throw new ParameterResolutionException("PostgreSQL does not start", e);
             }
@@ -35,7 +35,7 @@ final class SharedPostgres implements ParameterResolver {
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return parameter.getParameter().getType() == TestPostgres.class;
+        return parameter.getParameter().getType() == GatewayPostgres.class;
     }
 
     @Override

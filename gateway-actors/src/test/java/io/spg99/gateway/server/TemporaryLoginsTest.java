@@ -1,14 +1,14 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.gateway.login.TemporaryLogin;
-import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,7 +39,7 @@ class TemporaryLoginsTest extends RolesFixture {
         assertEquals(OWNER, query(connect(user), "SELECT session_user"));
         assertEquals(web, query(connect(login(web, LONG, false)), "SELECT session_user"));
         try (Connection unnamed = gateway.connect("", as(user))) {
-            assertEquals(TestPostgres.DATABASE, query(unnamed, "SELECT current_database()"));
+            assertEquals(GatewayPostgres.DATABASE, query(unnamed, "SELECT current_database()"));
         }
         assertFails("42501", "only for database \"app\"", () -> gateway.connect(GatewayFixture.PARENT, as(user)));
         assertFails("28P01", "may have expired", () -> connect(user, "password", GatewayFixture.BRANCH_PASSWORD));

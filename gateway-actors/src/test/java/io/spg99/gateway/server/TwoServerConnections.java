@@ -14,15 +14,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The base of tests whose clients share two server connections. Each test's clients are closed after it. */
 @ExtendWith(SharedPostgres.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class TwoServerConnections {
+public abstract class TwoServerConnections {
 
-    TestPostgres postgres;
+    GatewayPostgres postgres;
     GatewayFixture gateway;
 
     final List<Connection> open = new ArrayList<>();
 
     @BeforeAll
-    void start(TestPostgres shared) throws Exception {
+    void start(GatewayPostgres shared) throws Exception {
         postgres = shared;
         gateway = new GatewayFixture(postgres, "wake-notice-after = 10m");
         // A role that is not alone leaves one connection to the others.
@@ -50,7 +50,7 @@ abstract class TwoServerConnections {
         return connection;
     }
 
-    static Properties with(Properties properties, String... keysAndValues) {
+    public static Properties with(Properties properties, String... keysAndValues) {
         for (int i = 0; i < keysAndValues.length; i += 2) {
             properties.setProperty(keysAndValues[i], keysAndValues[i + 1]);
         }

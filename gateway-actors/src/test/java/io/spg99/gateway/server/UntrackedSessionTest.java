@@ -1,6 +1,6 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 /** The Gateway asks a backend that does not track its statements and channels, such as one with assertions. */
 class UntrackedSessionTest {
 
-    private static TestPostgres postgres;
+    private static GatewayPostgres postgres;
     private static GatewayFixture gateway;
 
     @BeforeAll
     static void start() throws Exception {
-        postgres = new TestPostgres(TestPostgres.Library.WITHOUT_TRACKING);
+        postgres = new GatewayPostgres(GatewayPostgres.Library.WITHOUT_TRACKING);
         gateway = new GatewayFixture(postgres, "");
         gateway.databases.serverConnections(1);
         gateway.databases.awake();

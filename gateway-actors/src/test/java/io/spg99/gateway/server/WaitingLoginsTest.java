@@ -1,8 +1,8 @@
 package io.spg99.gateway.server;
 
-import static io.spg99.testing.rules.Jdbc.execute;
-import static io.spg99.testing.rules.Jdbc.query;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.Jdbc.execute;
+import static io.spg99.testrules.Jdbc.query;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseCommand;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Slow;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.sql.Connection;
@@ -37,12 +37,12 @@ class WaitingLoginsTest {
 
     private static final String CONNECTS = "spg99_pool_backend_connect_total";
 
-    private final TestPostgres postgres;
+    private final GatewayPostgres postgres;
     private final ExecutorService clients = Executors.newCachedThreadPool();
     private final Deque<GatewayFixture> started = new ArrayDeque<>();
     private final Deque<Connection> opened = new ConcurrentLinkedDeque<>();
 
-    WaitingLoginsTest(TestPostgres postgres) {
+    WaitingLoginsTest(GatewayPostgres postgres) {
         this.postgres = postgres;
     }
 
@@ -82,7 +82,7 @@ class WaitingLoginsTest {
 
     /** Takes the lock that VACUUM FULL would take, until the result is closed. */
     private Connection lockCatalog() throws SQLException {
-        Connection holder = closedAtTheEnd(postgres.adminOf(TestPostgres.DATABASE));
+        Connection holder = closedAtTheEnd(postgres.adminOf(GatewayPostgres.DATABASE));
         execute(holder, "BEGIN; LOCK pg_class");
         return holder;
     }
@@ -149,7 +149,7 @@ class WaitingLoginsTest {
         assertEquals("1", query(earlier, "SELECT 1"));
         lockCatalog();
         try (RawClient later = new RawClient(gateway().server.port())) {
-            later.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            later.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
             later.query("SELECT 1");
             gateway().awaitMetric(CONNECTS, 2);
 
@@ -171,7 +171,7 @@ class WaitingLoginsTest {
             postgres.admin("SELECT pg_reload_conf()");
             Awaitility.await("the new limit").until(() -> lockTimeout().equals("100ms"));
             try (RawClient later = new RawClient(gateway().server.port())) {
-                later.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+                later.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
                 Awaitility.await("a login to be refused").until(() -> gateway().metric(CONNECTS) > 2);
 
                 execute(busy, "COMMIT");
@@ -199,7 +199,7 @@ class WaitingLoginsTest {
                         start("backend-login-timeout = 100ms").server.port())) {
             gateway().databases.awakeAt(silent.getLocalPort());
 
-            client.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            client.sendPassword(GatewayPostgres.USER, GatewayPostgres.DATABASE, GatewayFixture.PASSWORD);
 
             Awaitility.await("three reports")
                     .until(() -> gateway()

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -37,7 +37,8 @@ class BackendReportTest {
         assertTrue(report.locks() && report.buffers());
         assertFalse(report.cursors());
         assertEquals(
-                Settings.of(Map.of("timezone", "UTC", "app.größe", "s3,2:no entry", "app.tenant", Settings.EMPTIED)),
+                SessionSettings.of(
+                        Map.of("timezone", "UTC", "app.größe", "s3,2:no entry", "app.tenant", SessionSettings.EMPTIED)),
                 report.settings());
         assertEquals(Map.of("lock_timeout", "0"), report.replaced());
     }
@@ -57,14 +58,14 @@ class BackendReportTest {
             }
             String whole = text.toString();
             assertEquals(
-                    Settings.of(settings),
+                    SessionSettings.of(settings),
                     BackendReport.parse(whole).orElseThrow().settings(),
                     () -> "seed " + seed);
             int cut = HEAD.length() + 1 + random.nextInt(whole.length() - HEAD.length() - 1);
             // A cut between two entries leaves a report that is one.
             BackendReport.parse(whole.substring(0, cut))
-                    .ifPresent(
-                            part -> assertFalse(part.settings().equals(Settings.of(settings)), () -> "seed " + seed));
+                    .ifPresent(part ->
+                            assertFalse(part.settings().equals(SessionSettings.of(settings)), () -> "seed " + seed));
         }
     }
 

@@ -78,13 +78,13 @@ class SessionMemoryTest {
     @Test
     void givenManyDifferentSettings_thenThePoolForgetsEarlierOnes() {
         SharedValues values = new SharedValues();
-        Settings first = values.only(Settings.of(Map.of("a.b", "first")));
-        assertSame(first, values.only(Settings.of(Map.of("a.b", "first"))));
+        SessionSettings first = values.only(SessionSettings.of(Map.of("a.b", "first")));
+        assertSame(first, values.only(SessionSettings.of(Map.of("a.b", "first"))));
 
         for (int i = 0; i < BoundedCache.MAX_BYTES / 10_000; i++) {
-            values.only(Settings.of(Map.of("a.b", "x".repeat(10_000) + i)));
+            values.only(SessionSettings.of(Map.of("a.b", "x".repeat(10_000) + i)));
         }
 
-        assertNotSame(first, values.only(Settings.of(Map.of("a.b", "first"))));
+        assertNotSame(first, values.only(SessionSettings.of(Map.of("a.b", "first"))));
     }
 }

@@ -34,7 +34,7 @@ public final class Autoscaler {
     private record Use(double cpus, double memoryMb) {
 
         /** Returns the larger of the CPU share and the memory share. */
-        double share(Capacity of) {
+        double share(ProfileCapacity of) {
             return Math.max(cpus / of.cpus(), memoryMb / of.memoryMb());
         }
 
@@ -47,7 +47,7 @@ public final class Autoscaler {
             return String.format(Locale.ROOT, "%.2f cpu, %.0f MB", cpus, memoryMb);
         }
 
-        String of(Capacity all) {
+        String of(ProfileCapacity all) {
             return String.format(
                     Locale.ROOT,
                     "%.2f cpu of %.2f cpu, %.0f MB of %.0f MB",
@@ -69,7 +69,7 @@ public final class Autoscaler {
     public static Decision decide(
             AutoscalerSettings settings,
             Tunables policy,
-            Function<Profile, Capacity> capacity,
+            Function<Profile, ProfileCapacity> capacity,
             Profile current,
             List<LoadSample> samples,
             Instant now,
@@ -115,7 +115,7 @@ public final class Autoscaler {
     private static Decision up(
             AutoscalerSettings settings,
             Tunables policy,
-            Function<Profile, Capacity> capacity,
+            Function<Profile, ProfileCapacity> capacity,
             Profile current,
             Use load,
             String shortage) {
@@ -133,7 +133,7 @@ public final class Autoscaler {
     private static Decision down(
             AutoscalerSettings settings,
             Tunables policy,
-            Function<Profile, Capacity> capacity,
+            Function<Profile, ProfileCapacity> capacity,
             Profile current,
             List<LoadSample> past) {
         Use most = busiest(past, settings.upAfter());

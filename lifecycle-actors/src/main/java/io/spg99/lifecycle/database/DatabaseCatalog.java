@@ -1,13 +1,13 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.sql.LoginScope;
 import io.spg99.compute.statement.StatementFigures;
-import io.spg99.lifecycle.model.DatabaseChange;
-import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.OperationReport;
+import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.OperationReport;
+import io.spg99.lifecycle.view.StateChange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ public interface DatabaseCatalog {
         }
 
         @Override
-        public CompletionStage<Done> announce(DatabaseChange change) {
+        public CompletionStage<Done> announce(StateChange change) {
             return done();
         }
 
@@ -61,7 +61,7 @@ public interface DatabaseCatalog {
     CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations);
 
     /** Publishes a change of state to the followers of the event feed. */
-    CompletionStage<Done> announce(DatabaseChange change);
+    CompletionStage<Done> announce(StateChange change);
 
     /** Saves that, of the roles in {@code scope}, exactly these may log in to a database beside its owner. */
     CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> logins);

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.lifecycle.model.CurrentLoad;
+import io.spg99.lifecycle.view.CurrentLoad;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -171,7 +171,7 @@ public final class DatabaseLoads {
                     .map(Entry::load);
         }
 
-        void clear() {
+        public void clear() {
             recent = RecentReports.NONE;
             entries.remove(this);
         }

@@ -131,7 +131,7 @@ public final class DatabaseProblems {
                     .findFirst();
         }
 
-        void clear() {
+        public void clear() {
             causes.values().forEach(affected -> affected.remove(this));
         }
     }

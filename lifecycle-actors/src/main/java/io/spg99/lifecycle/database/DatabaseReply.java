@@ -1,11 +1,11 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.base.message.MessageBounds;
 import io.spg99.lifecycle.LifecycleMessage;
-import io.spg99.lifecycle.model.CurrentLoad;
-import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.preflight.Obstacle;
-import io.spg99.storage.message.MessageBounds;
+import io.spg99.lifecycle.view.CurrentLoad;
+import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.LongOperation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

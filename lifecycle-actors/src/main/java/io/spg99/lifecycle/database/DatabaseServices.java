@@ -2,11 +2,13 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.Relocation;
+import io.spg99.compute.placement.Relocation;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
+import io.spg99.lifecycle.metrics.ColdStarts;
+import io.spg99.lifecycle.metrics.HandoffMetrics;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.storage.pageserver.PageserverDirectory;
@@ -42,7 +44,7 @@ public record DatabaseServices(
         ColdStarts coldStarts,
         HandoffMetrics handoffs,
         Meter meter,
-        Function<Profile, io.spg99.compute.generation.Profile> profiles,
+        Function<Profile, io.spg99.compute.spec.ServerProfile> profiles,
         boolean enforced,
         String workerId,
         DatabaseTimings timings,

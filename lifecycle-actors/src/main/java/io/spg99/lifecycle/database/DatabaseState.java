@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
@@ -50,12 +50,12 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.DuePoint;
-import io.spg99.lifecycle.model.JobSetting;
-import io.spg99.lifecycle.model.OutgoingConnections;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.setting.JobSetting;
+import io.spg99.lifecycle.setting.OutgoingConnections;
 import io.spg99.settings.PointSchedule;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -124,7 +124,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             implements DatabaseState {
 
         /** Asleep, with a timeline that exists already. */
-        static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
+        public static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
             return first(Lifecycle.STOPPED, spec, Optional.of(BaseMade.of(base, at)), generation, at);
         }
 

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
-import io.spg99.storage.thread.Delay;
+import io.spg99.base.thread.Delay;
 import java.time.Duration;
 
 /**
@@ -58,7 +58,7 @@ public record DatabaseTimings(
     }
 
     /** Returns the timings of the system database, which restarts without long pauses because every node needs it. */
-    DatabaseTimings inHurry() {
+    public DatabaseTimings inHurry() {
         return new DatabaseTimings(
                 bootDeadline,
                 prepareTimeout,

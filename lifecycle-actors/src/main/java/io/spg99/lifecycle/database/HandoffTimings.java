@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
-import io.spg99.storage.thread.Delay;
+import io.spg99.base.thread.Delay;
 import java.time.Duration;
 
 /**

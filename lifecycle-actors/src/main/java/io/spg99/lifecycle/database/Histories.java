@@ -4,7 +4,7 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.base.message.MessageBounds;
 import io.spg99.lifecycle.LifecycleMessage;
-import io.spg99.lifecycle.model.History;
-import io.spg99.lifecycle.model.RestorePointView;
-import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.LocatedMoment;
+import io.spg99.lifecycle.view.History;
+import io.spg99.lifecycle.view.RestorePointView;
 import io.spg99.storage.agent.BuildEffect;
-import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
 
@@ -13,7 +13,7 @@ import java.util.List;
 public sealed interface HistoryReply extends LifecycleMessage {
 
     /** @param beforeMask the moment has rows that the script which the branch's parent requires has not masked */
-    record Located(Source source, boolean beforeMask) implements HistoryReply {}
+    record Located(LocatedMoment source, boolean beforeMask) implements HistoryReply {}
 
     record Shown(History history) implements HistoryReply {}
 

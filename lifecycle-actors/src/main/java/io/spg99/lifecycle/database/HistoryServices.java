@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.metrics.RoutineCommits;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.storage.history.TimelineHistories;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;

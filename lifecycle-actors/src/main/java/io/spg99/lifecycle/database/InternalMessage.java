@@ -4,14 +4,14 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HandoffTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -104,5 +104,5 @@ public sealed interface InternalMessage extends Database.Command {
 
     record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements InternalMessage {}
 
-    record Elapsed(Timer timer) implements InternalMessage {}
+    record Elapsed(DatabaseTimer timer) implements InternalMessage {}
 }

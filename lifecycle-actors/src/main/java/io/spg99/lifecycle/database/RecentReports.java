@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.lifecycle.model.CurrentLoad;
+import io.spg99.lifecycle.view.CurrentLoad;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
 import io.spg99.compute.replica.ReplicaPlacement;
+import io.spg99.lifecycle.metrics.ReplicaMetrics;
 import java.time.Duration;
 
 /** What the Database actors of one node need to run read replicas. {@code reference.conf} describes the limits. */

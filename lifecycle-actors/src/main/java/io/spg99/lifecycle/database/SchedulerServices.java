@@ -5,8 +5,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.spg99.compute.generation.StartQueue;
 import io.spg99.compute.job.JobReport;
+import io.spg99.compute.server.StartQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -43,7 +43,7 @@ public record SchedulerServices(
         return of(1, () -> false, new SimpleMeterRegistry());
     }
 
-    static SchedulerServices of(int wakesAtOnce, BooleanSupplier clientsWait, MeterRegistry meters) {
+    public static SchedulerServices of(int wakesAtOnce, BooleanSupplier clientsWait, MeterRegistry meters) {
         return new SchedulerServices(
                 new StartQueue(wakesAtOnce),
                 clientsWait,

@@ -2,8 +2,9 @@ package io.spg99.lifecycle.database;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.lifecycle.metrics.SlotMetrics;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.storage.safekeeper.SafekeeperId;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,7 +107,7 @@ public final class StorageLags {
         return loads;
     }
 
-    DatabaseProblems problems() {
+    public DatabaseProblems problems() {
         return problems;
     }
 

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

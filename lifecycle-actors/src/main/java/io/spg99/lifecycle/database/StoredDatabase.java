@@ -5,10 +5,10 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.PreflightFact;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.integrity.StoredTimeline;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +31,7 @@ public record StoredDatabase(
         boolean deleting,
         List<StoredTimeline> contents,
         List<TimelineId> pending,
-        List<Fact> replication) {
+        List<PreflightFact> replication) {
 
     public StoredDatabase {
         timelines = List.copyOf(timelines);
@@ -101,11 +101,11 @@ public record StoredDatabase(
                 database.lifecycle() == Lifecycle.DELETING,
                 Stream.concat(contents, points).toList(),
                 pending(database),
-                Fact.ofReplication(slots, known.subscriptions().orElse(List.of()))
+                PreflightFact.ofReplication(slots, known.subscriptions().orElse(List.of()))
                         .toList());
     }
 
-    static DatabaseState stateAfter(List<Object> entries) {
+    public static DatabaseState stateAfter(List<Object> entries) {
         DatabaseState state = new DatabaseState.Absent();
         for (Object entry : entries) {
             state = switch (entry) {

@@ -2,10 +2,10 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.PostgresBuilds;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.agent.RoleLogin;
-import io.spg99.storage.postgres.MissingBuildException;
-import io.spg99.storage.postgres.PostgresBuilds;
-import io.spg99.storage.wal.TimelineId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -3,19 +3,19 @@ package io.spg99.lifecycle.database;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.BroughtBack;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Comparator;
@@ -199,7 +199,7 @@ public record Timelines(
     }
 
     /** Returns true if this moment of the database's own history has rows that the required script has not masked. */
-    public boolean isBeforeMask(Source moment) {
+    public boolean isBeforeMask(LocatedMoment moment) {
         return maskedFrom
                 .filter(moment.pointLsn().orElse(moment.limit())::isBefore)
                 .isPresent();

@@ -1,13 +1,8 @@
 /**
- * The Database actor, with its protocol, its stored state and the ports that it needs. The names of these classes are
- * stored, travel between nodes, or are used by other modules, so they must stay in this package.
- *
- * <p>The parts of the actor are in the sub-packages. Each of these may use only those before it, and none may use the
- * class {@link io.spg99.lifecycle.database.Database} itself, which creates the parts: {@code event}, {@code message},
- * {@code context}, {@code children}, {@code usage}, {@code timeline}, {@code slot}, {@code scaling}, {@code replica},
- * {@code status}, {@code writer}, {@code standby}, {@code capacity}, {@code job},
- * {@code provisioning}, {@code history}, {@code routing}. The parts are public only so that they can use each other,
- * and other modules must not use them. {@code ArchitectureTest} checks these rules.
+ * The protocol of the Database actor, its stored state, and the ports and settings that it needs. The journal names
+ * {@code DatabaseState} and {@code DatabaseEvent}, so they must keep their packages. The actor's parts are in the
+ * sub-packages, and {@code lifecycle.actor} puts them together. The parts are public only so that they can use each
+ * other, and other modules must not use them.
  */
 @NullMarked
 package io.spg99.lifecycle.database;

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.metrics;
 
-import io.spg99.gateway.server.Traffic;
+import io.spg99.gateway.metrics.Traffic;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,4 +1,7 @@
-/** What databases do and use: gathered on each node, written in batches. Measurements may be lost, usage is not. */
+/**
+ * What is measured about databases: each one's usage over time, and a node's metrics of wakes, handoffs, standbys,
+ * replicas and slots.
+ */
 @NullMarked
 package io.spg99.lifecycle.metrics;
 

@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Copy(
-        Source source,
+        LocatedMoment source,
         boolean keepPasswords,
         Optional<String> build,
         Optional<Preparation> preparation,
@@ -28,7 +28,7 @@ public record Copy(
         Optional<Boolean> keepsSlots) {
 
     /** The copy has the source's rows unchanged. */
-    public Copy(Source source, boolean keepPasswords, Optional<String> build) {
+    public Copy(LocatedMoment source, boolean keepPasswords, Optional<String> build) {
         this(
                 source,
                 keepPasswords,
@@ -41,11 +41,11 @@ public record Copy(
     }
 
     /** The copy keeps the source's build. */
-    public Copy(Source source, boolean keepPasswords) {
+    public Copy(LocatedMoment source, boolean keepPasswords) {
         this(source, keepPasswords, Optional.empty());
     }
 
-    public static Copy ofTemplate(Source source) {
+    public static Copy ofTemplate(LocatedMoment source) {
         return new Copy(
                 source,
                 true,

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.Preparation;
-import io.spg99.storage.wal.TimelineId;
 import java.util.Optional;
 
 /**

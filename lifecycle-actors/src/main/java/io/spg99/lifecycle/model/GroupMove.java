@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.model;
 
-import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.postgres.wal.SafekeeperGroup;
 
 /**
  * A move of a database from one Safekeeper group to another.

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * The settings that keep a database from taking its neighbours' disks. Empty means no limit. The journal and a
- * {@link DatabaseView} have them under the same names.
+ * {@code DatabaseView} have them under the same names.
  *
  * @param maxStorageBytes the most that the database's tables and indexes may take
  * @param maxWalRate      the most bytes of WAL per second

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -17,7 +17,7 @@ import java.util.Optional;
 })
 public sealed interface PointRequest {
 
-    record Create(String name, Source from, Optional<Instant> expiresAt) implements PointRequest {}
+    record Create(String name, LocatedMoment from, Optional<Instant> expiresAt) implements PointRequest {}
 
     /** @param name empty for all points, the newest first */
     record Show(Optional<String> name) implements PointRequest {}

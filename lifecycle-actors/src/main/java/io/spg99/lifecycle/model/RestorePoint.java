@@ -1,11 +1,11 @@
 package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.base.time.DeletionTime;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.settings.PointSchedule;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 public record RestorePoint(
         String name,
         String timelineId,
-        Source from,
+        LocatedMoment from,
         Instant createdAt,
         Optional<Instant> expiresAt,
         Optional<Kept> kept,
@@ -59,7 +59,8 @@ public record RestorePoint(
             Instant first, Optional<Instant> until, Optional<Instant> lastCommitAt, boolean takenOver) {}
 
     /** @param from has the time of its moment */
-    public static RestorePoint ofSchedule(String name, TimelineId timeline, Source from, Instant first, Instant now) {
+    public static RestorePoint ofSchedule(
+            String name, TimelineId timeline, LocatedMoment from, Instant first, Instant now) {
         Scheduled scheduled = new Scheduled(first, from.at(), Optional.empty(), false);
         return new RestorePoint(
                 name, timeline.value(), from, now, Optional.empty(), Optional.empty(), Optional.of(scheduled));
@@ -119,8 +120,8 @@ public record RestorePoint(
     }
 
     /** Returns what a branch or a restore at this point is made from, once the point is sealed. */
-    public Optional<Source> source() {
-        return kept.map(result -> new Source(
+    public Optional<LocatedMoment> source() {
+        return kept.map(result -> new LocatedMoment(
                 from.databaseId(),
                 from.databaseName(),
                 result.base(),

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.model;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 
 /** A {@link Base} as the journal and the catalog store it, so that their form depends on no other module. */
 @SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed

@@ -55,7 +55,7 @@ public record Tunables(
         return with(idleTimeout, poolMode, retention, readers, changed, more);
     }
 
-    Tunables with(Duration newIdleTimeout, PoolMode newPoolMode, Map<String, String> newMore) {
+    public Tunables with(Duration newIdleTimeout, PoolMode newPoolMode, Map<String, String> newMore) {
         return with(newIdleTimeout, newPoolMode, retention, readers, limits, newMore);
     }
 

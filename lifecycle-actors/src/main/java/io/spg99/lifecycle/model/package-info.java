@@ -1,4 +1,4 @@
-/** Values that the actor, the catalog and the HTTP API share: profiles, names, idle timeouts, what is told about a database. */
+/** The values that describe a database, as its journal stores them and as requests carry them. */
 @NullMarked
 package io.spg99.lifecycle.model;
 

@@ -1,24 +1,24 @@
 package io.spg99.lifecycle.preflight;
 
-import static io.spg99.lifecycle.preflight.Action.BRANCH;
-import static io.spg99.lifecycle.preflight.Action.BUILD_CHANGE;
-import static io.spg99.lifecycle.preflight.Action.DIFF;
-import static io.spg99.lifecycle.preflight.Action.LOGICAL_REPLICATION_OFF;
-import static io.spg99.lifecycle.preflight.Action.MOVE;
-import static io.spg99.lifecycle.preflight.Action.RECOVERY;
-import static io.spg99.lifecycle.preflight.Action.RESET;
-import static io.spg99.lifecycle.preflight.Action.RESTORE;
-import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
-import static io.spg99.lifecycle.preflight.Action.UPGRADE;
+import static io.spg99.lifecycle.preflight.HistoryAction.BRANCH;
+import static io.spg99.lifecycle.preflight.HistoryAction.BUILD_CHANGE;
+import static io.spg99.lifecycle.preflight.HistoryAction.DIFF;
+import static io.spg99.lifecycle.preflight.HistoryAction.LOGICAL_REPLICATION_OFF;
+import static io.spg99.lifecycle.preflight.HistoryAction.MOVE;
+import static io.spg99.lifecycle.preflight.HistoryAction.RECOVERY;
+import static io.spg99.lifecycle.preflight.HistoryAction.RESET;
+import static io.spg99.lifecycle.preflight.HistoryAction.RESTORE;
+import static io.spg99.lifecycle.preflight.HistoryAction.TABLE_RESTORE;
+import static io.spg99.lifecycle.preflight.HistoryAction.UPGRADE;
 
-import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Loss;
-import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.preflight.Obstacle.Kind;
+import io.spg99.lifecycle.setting.JobSetting;
+import io.spg99.lifecycle.setting.Protection;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.storage.history.SealRequest;
-import io.spg99.storage.postgres.MissingBuildException;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,23 +36,23 @@ public final class Preflight {
     /** An answer, an event and a message between nodes carry the losses. The last one counts those that are left out. */
     private static final int MOST_LOSSES_OF_A_KIND = 20;
 
-    private final Action action;
-    private final List<Fact> facts;
+    private final HistoryAction action;
+    private final List<PreflightFact> facts;
 
-    private Preflight(Action action, List<Fact> facts) {
+    private Preflight(HistoryAction action, List<PreflightFact> facts) {
         this.action = action;
         this.facts = facts;
     }
 
-    public static Verdict check(Action action, List<? extends Fact> facts) {
+    public static PreflightVerdict check(HistoryAction action, List<? extends PreflightFact> facts) {
         Preflight check = new Preflight(action, List.copyOf(facts));
-        return new Verdict(
+        return new PreflightVerdict(
                 facts.stream().flatMap(fact -> check.obstacle(fact).stream()).min(Comparator.comparing(Obstacle::kind)),
                 check.losses());
     }
 
     /** Returns all obstacles, for a caller whose rights have been checked. */
-    public static List<Obstacle> obstacles(Action action, List<? extends Fact> facts) {
+    public static List<Obstacle> obstacles(HistoryAction action, List<? extends PreflightFact> facts) {
         Preflight check = new Preflight(action, List.copyOf(facts));
         return facts.stream()
                 .flatMap(fact -> check.obstacle(fact).stream())
@@ -60,37 +60,37 @@ public final class Preflight {
                 .toList();
     }
 
-    private Optional<Obstacle> obstacle(Fact fact) {
+    private Optional<Obstacle> obstacle(PreflightFact fact) {
         return switch (fact) {
-            case Fact.Plain plain -> plainObstacle(plain);
-            case Fact.BranchKey key -> branchKeyObstacle(key);
-            case Fact.KeysBranch branch -> keysBranchObstacle(branch);
+            case PreflightFact.Plain plain -> plainObstacle(plain);
+            case PreflightFact.BranchKey key -> branchKeyObstacle(key);
+            case PreflightFact.KeysBranch branch -> keysBranchObstacle(branch);
             // An earlier moment can have tables and columns that the script does not know.
-            case Fact.RequiredScript script ->
+            case PreflightFact.RequiredScript script ->
                 when(
-                        is(BRANCH, RESET) && has(Fact.Plain.EARLIER_MOMENT),
+                        is(BRANCH, RESET) && has(PreflightFact.Plain.EARLIER_MOMENT),
                         Kind.FORBIDDEN,
                         "\"" + script.source() + "\" requires a script, so the branch of a branch key can only"
                                 + " copy its present state: name no moment");
             // A branch of a partly filled database would look complete, and a restore would change what was counted.
-            case Fact.UnfinishedImport unfinished ->
+            case PreflightFact.UnfinishedImport unfinished ->
                 conflict(
                         !is(RECOVERY),
                         "the import into \"" + unfinished.database()
                                 + "\" is unfinished: complete it first, or run it again if it has failed");
-            case Fact.Protected guarded ->
+            case PreflightFact.Protected guarded ->
                 conflict(is(RESET), Protection.refusal(guarded.tenant(), guarded.database(), "reset"));
-            case Fact.FullHistory full ->
+            case PreflightFact.FullHistory full ->
                 conflict(
                         action.replacesTimeline(),
                         "the database's history has " + full.restores() + " restores, which is the limit:"
                                 + " shorten its history_retention, or wait until some have left it");
-            case Fact.FullPlan full ->
+            case PreflightFact.FullPlan full ->
                 when(
                         is(TABLE_RESTORE, DIFF),
                         Kind.LIMIT,
                         "this needs room for a temporary branch, but " + full.reason());
-            case Fact.MissingBuild missing ->
+            case PreflightFact.MissingBuild missing ->
                 conflict(
                         true,
                         "no %s has the build %s, only %s; '%s' adds one"
@@ -99,51 +99,57 @@ public final class Preflight {
                                         missing.build(),
                                         String.join(", ", new TreeSet<>(missing.others())),
                                         MissingBuildException.command(missing.build())));
-            case Fact.MissingExtension missing ->
+            case PreflightFact.MissingExtension missing ->
                 conflict(
                         is(BUILD_CHANGE, UPGRADE),
                         "the build %s lacks extensions that the database uses (%s): drop them first"
                                 .formatted(
                                         missing.build(),
-                                        listed(Fact.MissingExtension.class, Fact.MissingExtension::name)));
-            case Fact.PreparedTransaction prepared ->
+                                        listed(
+                                                PreflightFact.MissingExtension.class,
+                                                PreflightFact.MissingExtension::name)));
+            case PreflightFact.PreparedTransaction prepared ->
                 conflict(
                         is(BUILD_CHANGE, UPGRADE),
                         "prepared transactions would block %s (%s): end them first"
                                 .formatted(
                                         is(UPGRADE) ? "the upgrade" : "the rebuilding of indexes",
-                                        listed(Fact.PreparedTransaction.class, Fact.PreparedTransaction::name)));
-            case Fact.GroupDown down -> conflict(is(MOVE), groupDown(down.group()));
-            case Fact.OtherGroup other ->
+                                        listed(
+                                                PreflightFact.PreparedTransaction.class,
+                                                PreflightFact.PreparedTransaction::name)));
+            case PreflightFact.GroupDown down -> conflict(is(MOVE), groupDown(down.group()));
+            case PreflightFact.OtherGroup other ->
                 conflict(
                         is(MOVE, RECOVERY),
                         "the database has moved to Safekeeper group " + other.group() + " meanwhile");
-            case Fact.NeedsGroup needed ->
+            case PreflightFact.NeedsGroup needed ->
                 when(
                         is(RECOVERY),
                         Kind.UNAVAILABLE,
                         ("it needs Safekeeper group %1$s: add that group with empty disks, or run"
                                         + " 'spg99 groups recover %1$s'")
                                 .formatted(needed.group()));
-            case Fact.BucketAway away -> when(!is(RECOVERY), Kind.UNAVAILABLE, away.reason());
-            case Fact.Slot slot ->
-                conflict(is(MOVE), SealRequest.slotsCannotMove(names(Fact.Slot.class, Fact.Slot::name)));
-            case Fact.Subscription subscription ->
+            case PreflightFact.BucketAway away -> when(!is(RECOVERY), Kind.UNAVAILABLE, away.reason());
+            case PreflightFact.Slot slot ->
+                conflict(
+                        is(MOVE),
+                        SealRequest.slotsCannotMove(names(PreflightFact.Slot.class, PreflightFact.Slot::name)));
+            case PreflightFact.Subscription subscription ->
                 conflict(
                         is(BUILD_CHANGE, UPGRADE),
                         "%s would end the database's subscriptions (%s): drop them first"
                                 .formatted(
                                         is(UPGRADE) ? "an upgrade" : "a move",
-                                        listed(Fact.Subscription.class, Fact.Subscription::name)));
-            case Fact.CannotUpgrade cannot -> conflict(is(UPGRADE), cannot.reason());
-            case Fact.UnloggedTable table -> Optional.empty();
-            case Fact.Effect effect -> Optional.empty();
-            case Fact.MissingLogin login -> Optional.empty();
-            case Fact.Jobs jobs -> Optional.empty();
+                                        listed(PreflightFact.Subscription.class, PreflightFact.Subscription::name)));
+            case PreflightFact.CannotUpgrade cannot -> conflict(is(UPGRADE), cannot.reason());
+            case PreflightFact.UnloggedTable table -> Optional.empty();
+            case PreflightFact.Effect effect -> Optional.empty();
+            case PreflightFact.MissingLogin login -> Optional.empty();
+            case PreflightFact.Jobs jobs -> Optional.empty();
         };
     }
 
-    private Optional<Obstacle> plainObstacle(Fact.Plain fact) {
+    private Optional<Obstacle> plainObstacle(PreflightFact.Plain fact) {
         return switch (fact) {
             case DELETING -> conflict(true, "the database is being deleted");
             case CREATING -> conflict(true, "the database is still being created");
@@ -164,7 +170,7 @@ public final class Preflight {
                         "a restore to the database's own history cannot be prepared: create a branch instead");
             case UNMASKED_HISTORY ->
                 conflict(
-                        is(RESET) && has(Fact.Plain.PREPARATION_ASKED),
+                        is(RESET) && has(PreflightFact.Plain.PREPARATION_ASKED),
                         "the database was created without \"prepare\" and \"schema_only\", so its history would"
                                 + " still have the unmasked rows: create a new branch instead");
             // Otherwise a key that may not read data could copy it into a branch whose password it knows. That holds
@@ -194,21 +200,21 @@ public final class Preflight {
         };
     }
 
-    private Optional<Obstacle> branchKeyObstacle(Fact.BranchKey key) {
+    private Optional<Obstacle> branchKeyObstacle(PreflightFact.BranchKey key) {
         String cannot = "this API key only manages its own branches of \"" + key.parent() + "\", so it cannot ";
         return is(DIFF)
-                ? when(has(Fact.Plain.EARLIER_MOMENT), Kind.SCOPE, cannot + "compare earlier moments")
-                : when(has(Fact.Plain.FOREIGN_SOURCE), Kind.SCOPE, cannot + "copy another database");
+                ? when(has(PreflightFact.Plain.EARLIER_MOMENT), Kind.SCOPE, cannot + "compare earlier moments")
+                : when(has(PreflightFact.Plain.FOREIGN_SOURCE), Kind.SCOPE, cannot + "copy another database");
     }
 
     /** These rules bind every key, because the holder of the branch key can read the result. */
-    private Optional<Obstacle> keysBranchObstacle(Fact.KeysBranch branch) {
+    private Optional<Obstacle> keysBranchObstacle(PreflightFact.KeysBranch branch) {
         return conflict(
-                        is(RESET) && has(Fact.Plain.FOREIGN_SOURCE),
+                        is(RESET) && has(PreflightFact.Plain.FOREIGN_SOURCE),
                         "\"" + branch.name() + "\" belongs to a branch key, so it can be reset"
                                 + " only from its parent: create another branch instead")
                 .or(() -> when(
-                        is(BRANCH, RESET) && has(Fact.Plain.KEEPS_PASSWORDS),
+                        is(BRANCH, RESET) && has(PreflightFact.Plain.KEEPS_PASSWORDS),
                         Kind.FORBIDDEN,
                         "the branch of a branch key cannot have its parent's passwords: set new ones in the branch"));
     }
@@ -225,34 +231,34 @@ public final class Preflight {
             add(
                     losses,
                     "slot",
-                    names(Fact.Slot.class, Fact.Slot::name),
+                    names(PreflightFact.Slot.class, PreflightFact.Slot::name),
                     "The replication slot %s is dropped with its unread changes, so its consumer needs a new copy of the data.");
         }
         if (is(RESTORE, RESET, RECOVERY)) {
             add(
                     losses,
                     "subscription",
-                    names(Fact.Subscription.class, Fact.Subscription::name),
+                    names(PreflightFact.Subscription.class, PreflightFact.Subscription::name),
                     "The subscription %s no longer follows its source, where its slot stays until you drop it.");
         }
         if (is(RESTORE, RESET)) {
             add(
                     losses,
                     "login",
-                    names(Fact.MissingLogin.class, Fact.MissingLogin::role),
+                    names(PreflightFact.MissingLogin.class, PreflightFact.MissingLogin::role),
                     "The role %s can no longer log in, because it is missing or has no valid password.");
         }
         if (is(UPGRADE)) {
             add(
                     losses,
                     "unlogged_table",
-                    names(Fact.UnloggedTable.class, Fact.UnloggedTable::name),
+                    names(PreflightFact.UnloggedTable.class, PreflightFact.UnloggedTable::name),
                     "The unlogged table %s loses its rows, as it does whenever the database sleeps.");
         }
-        for (Fact fact : facts) {
-            if (fact instanceof Fact.Jobs jobs && action.stopsJobs()) {
+        for (PreflightFact fact : facts) {
+            if (fact instanceof PreflightFact.Jobs jobs && action.stopsJobs()) {
                 losses.add(JobSetting.loss(jobs.tenant(), jobs.database()));
-            } else if (fact instanceof Fact.Effect found) {
+            } else if (fact instanceof PreflightFact.Effect found) {
                 losses.add(new Loss(
                         found.effect().kind(),
                         found.effect().name(),
@@ -271,7 +277,7 @@ public final class Preflight {
         }
     }
 
-    private <T extends Fact> List<String> names(Class<T> kind, Function<T, String> name) {
+    private <T extends PreflightFact> List<String> names(Class<T> kind, Function<T, String> name) {
         return facts.stream()
                 .filter(kind::isInstance)
                 .map(kind::cast)
@@ -281,15 +287,15 @@ public final class Preflight {
                 .toList();
     }
 
-    private <T extends Fact> String listed(Class<T> kind, Function<T, String> name) {
+    private <T extends PreflightFact> String listed(Class<T> kind, Function<T, String> name) {
         return String.join(", ", names(kind, name));
     }
 
-    private boolean is(Action... actions) {
+    private boolean is(HistoryAction... actions) {
         return List.of(actions).contains(action);
     }
 
-    private boolean has(Fact.Plain fact) {
+    private boolean has(PreflightFact.Plain fact) {
         return facts.contains(fact);
     }
 

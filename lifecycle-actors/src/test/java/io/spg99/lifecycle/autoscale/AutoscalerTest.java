@@ -8,8 +8,8 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -40,14 +40,14 @@ class AutoscalerTest {
 
     private record StepTaken(int second, Profile to) {}
 
-    private static final Map<Profile, Capacity> CAPACITIES = Arrays.stream(Profile.values())
+    private static final Map<Profile, ProfileCapacity> CAPACITIES = Arrays.stream(Profile.values())
             .collect(Collectors.toMap(Function.identity(), profile -> {
-                io.spg99.compute.generation.Profile size =
-                        io.spg99.compute.generation.Profile.named(profile.name(), ConfigFactory.load());
-                return new Capacity(size.cpus(), size.memoryMb() - size.sharedBuffersMb());
+                io.spg99.compute.spec.ServerProfile size =
+                        io.spg99.compute.spec.ServerProfile.named(profile.name(), ConfigFactory.load());
+                return new ProfileCapacity(size.cpus(), size.memoryMb() - size.sharedBuffersMb());
             }));
 
-    private static Capacity capacity(Profile profile) {
+    private static ProfileCapacity capacity(Profile profile) {
         return Objects.requireNonNull(CAPACITIES.get(profile));
     }
 

@@ -1,19 +1,21 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.base.time.DeletionTime;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.lifecycle.actor.NoHistories;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.PointRequest;
+import io.spg99.lifecycle.sharding.NodeStates;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.history.TimelineHistories;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -111,12 +113,12 @@ public final class DatabaseFixtures {
     }
 
     /** Returns services that refuse every request, as if no Pageserver could ever be reached. */
-    static HistoryServices noHistory() {
+    public static HistoryServices noHistory() {
         return historyServices(new NoHistories(), 0, unboundLags());
     }
 
     /** For actors whose lags no registry shows. */
-    static StorageLags unboundLags() {
+    public static StorageLags unboundLags() {
         return new StorageLags(Clock.systemUTC(), 0, new DatabaseProblems());
     }
 }

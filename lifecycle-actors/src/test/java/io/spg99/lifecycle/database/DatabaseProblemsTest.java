@@ -12,6 +12,8 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.actor.FakeHistories;
+import io.spg99.lifecycle.actor.World;
 import io.spg99.lifecycle.database.DatabaseProblems.Affected;
 import io.spg99.lifecycle.database.DatabaseProblems.Cause;
 import io.spg99.lifecycle.database.event.DatabaseEvent;

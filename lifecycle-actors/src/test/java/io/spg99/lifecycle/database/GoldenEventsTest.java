@@ -19,24 +19,24 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.model.ApiJson;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Limits;
-import io.spg99.lifecycle.model.OutgoingConnections;
 import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
-import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.setting.OutgoingConnections;
+import io.spg99.lifecycle.setting.StoredSettings;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -298,7 +298,7 @@ class GoldenEventsTest {
     /** Compares by content: a TimelineBase holds an array. */
     private static String json(Object value) throws IOException {
         return value instanceof DatabaseEvent || value instanceof DatabaseState
-                ? Json.MAPPER.writeValueAsString(value)
+                ? ApiJson.MAPPER.writeValueAsString(value)
                 : "not a value of ours: " + value;
     }
 }

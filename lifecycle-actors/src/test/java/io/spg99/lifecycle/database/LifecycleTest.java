@@ -25,12 +25,12 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-class LifecycleTest {
+public class LifecycleTest {
 
     private static final Path DOCUMENT = Path.of("..", "docs", "internals", "lifecycle.md");
     private static final String SCALE_HEADING = "## A change of profile";
 
-    static DatabaseState in(Lifecycle lifecycle) {
+    public static DatabaseState in(Lifecycle lifecycle) {
         return switch (lifecycle) {
             case ABSENT -> new Absent();
             case DELETED -> new Gone();

@@ -44,15 +44,15 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DuePoint;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -61,13 +61,13 @@ import java.util.Optional;
 /** One of everything that is written. */
 public final class Samples {
 
-    static final Instant AT = Instant.parse("2026-11-22T09:00:00.123456Z");
+    public static final Instant AT = Instant.parse("2026-11-22T09:00:00.123456Z");
     public static final TimelineId TIMELINE = new TimelineId("0123456789abcdef0123456789abcdef");
     public static final Tunables TUNABLES =
             new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
     public static final TimelineBase BASE = new TimelineBase(
             TIMELINE, 7_300_000_000_000_000_001L, 16 << 20, Lsn.parse("0/3000000"), new byte[] {1, 2, 3});
-    static final WriterAddress WRITER = new WriterAddress("127.0.0.1", 5433, null, false);
+    public static final WriterAddress WRITER = new WriterAddress("127.0.0.1", 5433, null, false);
 
     /** The timeline of a restore. */
     public static final Base RESTORED = new Base(
@@ -79,7 +79,7 @@ public final class Samples {
                     Lsn.parse("2/0"),
                     new byte[] {4, 5}));
 
-    static final Source SOURCE = new Source(
+    public static final LocatedMoment SOURCE = new LocatedMoment(
             "db1",
             "app",
             StoredBase.of(new Base("images/17.11/base.tar.zst", BASE)),
@@ -101,7 +101,7 @@ public final class Samples {
                     123,
                     Optional.of(AT)));
 
-    static final RestorePoint POINT = new RestorePoint(
+    public static final RestorePoint POINT = new RestorePoint(
             "before_migration",
             RESTORED.timeline().timeline().value(),
             SOURCE,
@@ -111,7 +111,7 @@ public final class Samples {
             Optional.empty());
 
     /** Every kind of event, each once. */
-    static final List<DatabaseEvent> EVENTS = List.of(
+    public static final List<DatabaseEvent> EVENTS = List.of(
             new DatabaseCreated(spec("db1"), AT),
             BaseMade.of(new Base("images/17.11/base.tar.zst", BASE), AT),
             new TimelineCreated(AT),

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -11,9 +11,9 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.StoredBase;
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.postgres.wal.TimelineId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ class StoredDatabaseTest {
     private static final TimelineId TARGET = new TimelineId("a".repeat(32));
 
     private static final Copy FROM_PARENT = new Copy(
-            new Source(
+            new LocatedMoment(
                     "db0",
                     "parent",
                     StoredBase.of(Samples.RESTORED),

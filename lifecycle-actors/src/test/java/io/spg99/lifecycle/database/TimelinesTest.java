@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.StoredBase;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.spg99.lifecycle.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.gateway.server.Traffic;
+import io.spg99.gateway.metrics.Traffic;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package io.spg99.tests.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.spg99.tests.Limits;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -145,7 +145,7 @@ public final class ActorThrower extends AbstractExtensionId<ActorThrower.Server>
         private static void await(ActorRef actor, Callable<Boolean> condition) {
             Awaitility.await(actor.toString())
                     .dontCatchUncaughtExceptions()
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .pollInterval(Duration.ofMillis(5))
                     .until(condition);
         }

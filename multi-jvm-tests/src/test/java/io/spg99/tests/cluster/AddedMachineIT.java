@@ -8,24 +8,24 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.cluster.doctor.Doctor;
-import io.spg99.cluster.doctor.Finding;
-import io.spg99.cluster.machine.Joining;
-import io.spg99.cluster.machine.Network;
-import io.spg99.cluster.site.DoctorTarget;
-import io.spg99.storage.file.FileTree;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.ClusterNodeProcess;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.FarBucket;
+import io.spg99.harness.MachineCluster;
+import io.spg99.harness.NodeLogs;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.operations.doctor.CheckResult;
+import io.spg99.operations.doctor.Doctor;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.server.machine.MachineJoin;
+import io.spg99.server.machine.MachineNetwork;
+import io.spg99.server.site.DoctorTarget;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.ClusterNodeProcess;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.FarBucket;
-import io.spg99.tests.process.MachineCluster;
-import io.spg99.tests.process.NodeLogs;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -118,7 +118,7 @@ class AddedMachineIT {
                         s3.get("SPG99_S3_SECRET_KEY"),
                         MachineCluster.PATIENT));
         if (machine != FIRST) {
-            Joining.run(
+            MachineJoin.run(
                     config(machine),
                     api.post("/v2/nodes/tokens", "{}").body().path("token").asText(),
                     said -> {});
@@ -147,7 +147,7 @@ class AddedMachineIT {
                 "zone a has 2 of the 3 Safekeepers of group 1 (sk1 on db1, sk2 on db2), so its loss would stop the group's commits",
                 "zone a has 1 of 1 control nodes (db1), so its loss could stop the cluster");
 
-        Awaitility.await("health reports the zone").atMost(Limits.HANG).untilAsserted(() -> {
+        Awaitility.await("health reports the zone").atMost(WaitLimits.HANG).untilAsserted(() -> {
             List<String> problems =
                     api.get("/v2/health").body().path("problems").findValuesAsText("message");
             assertEquals(
@@ -158,17 +158,17 @@ class AddedMachineIT {
         assertEquals(List.of("a", "a", "b"), api.get("/v2/nodes").body().findValuesAsText("zone"));
         assertEquals(
                 expected,
-                Doctor.examine(DoctorTarget.ofNode(config(ADDED)), Network.SYSTEM).stream()
+                Doctor.examine(DoctorTarget.ofNode(config(ADDED)), MachineNetwork.SYSTEM).stream()
                         .filter(finding ->
-                                finding.check().equals("zones") && finding.status() == Finding.Status.WARNING)
-                        .map(Finding::message)
+                                finding.check().equals("zones") && finding.status() == CheckResult.Status.WARNING)
+                        .map(CheckResult::message)
                         .toList());
     }
 
     @Test
     @Order(1)
     void givenARunningControlNode_whenTheDoctorRuns_thenItReadsTheBuildsOfTheDatabasesOverTls() {
-        List<Finding> findings = Doctor.examine(DoctorTarget.ofNode(config(FIRST)), Network.SYSTEM);
+        List<CheckResult> findings = Doctor.examine(DoctorTarget.ofNode(config(FIRST)), MachineNetwork.SYSTEM);
 
         assertTrue(
                 findings.stream().anyMatch(finding -> finding.message().matches("of \\d+ databases?, .* bundled .*")),
@@ -191,7 +191,7 @@ class AddedMachineIT {
         execute(running, "UPDATE item SET id = id");
         Lsn written = Lsn.parse(query(running, "SELECT pg_current_wal_flush_lsn()"));
 
-        api.awaitSnapshot(TENANT, stopping, Limits.HANG);
+        api.awaitSnapshot(TENANT, stopping, WaitLimits.HANG);
         awaitDatabase(stopping, view -> view.path("archived_lsn").equals(view.path("wal_lsn")));
         awaitDatabase(
                 running,
@@ -234,7 +234,7 @@ class AddedMachineIT {
     private void assertServedByAddedPageserver(String database) throws Exception {
         String timeline = api.database(TENANT, database).path("timeline_id").asText();
         api.stop(TENANT, database);
-        api.awaitSnapshot(TENANT, database, Limits.HANG);
+        api.awaitSnapshot(TENANT, database, WaitLimits.HANG);
         double requests = ofAdded("spg99_page_service_requests_total");
 
         assertEquals(String.valueOf(ROWS), query(database, RIGHT_ROWS));
@@ -273,7 +273,7 @@ class AddedMachineIT {
     private void awaitSnapshotWithoutWake(String database) {
         long generation = listed(database).path("generation").asLong();
         if (!Rounds.all()) {
-            api.awaitSnapshot(TENANT, database, Limits.HANG);
+            api.awaitSnapshot(TENANT, database, WaitLimits.HANG);
         }
         await("the catalog shows the snapshot", () -> {
             JsonNode view = listed(database);
@@ -294,7 +294,7 @@ class AddedMachineIT {
     }
 
     private JsonNode awaitDatabase(String database, Predicate<JsonNode> wanted) {
-        return api.awaitDatabase(TENANT, database, Limits.HANG, wanted);
+        return api.awaitDatabase(TENANT, database, WaitLimits.HANG, wanted);
     }
 
     private Connection connect(String database) throws SQLException {
@@ -339,7 +339,7 @@ class AddedMachineIT {
 
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(200))
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)

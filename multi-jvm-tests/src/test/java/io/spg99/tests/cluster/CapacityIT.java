@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.cluster.machine.Joining;
-import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.FirstColumn;
-import io.spg99.tests.Limits;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.ClusterNodeProcess;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.NodeLogs;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.server.machine.MachineJoin;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.ClusterNodeProcess;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.NodeLogs;
+import io.spg99.tests.support.FirstColumn;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -131,7 +131,7 @@ class CapacityIT {
                 }
                 %s""".formatted(roles, name, data, address(machine), address(1), machine, mebibytes, SETTINGS));
         if (machine > 1) {
-            Joining.run(
+            MachineJoin.run(
                     config,
                     api.post("/v2/nodes/tokens", "{}").body().path("token").asText(),
                     said -> {});
@@ -145,7 +145,7 @@ class CapacityIT {
     private void openLedger(String database) throws Exception {
         create(database, "never");
         connect(database).close();
-        String node = api.awaitDatabase(TENANT, database, Limits.HANG, view -> view.hasNonNull("worker_id"))
+        String node = api.awaitDatabase(TENANT, database, WaitLimits.HANG, view -> view.hasNonNull("worker_id"))
                 .path("worker_id")
                 .asText();
         if (books.putIfAbsent(node, database) != null) {
@@ -230,7 +230,7 @@ class CapacityIT {
 
     private void assertHealthReportsAFullCluster() {
         Awaitility.await("health reports the full cluster")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .untilAsserted(() -> {
                     JsonNode health = api.get("/v2/health").body();
@@ -385,7 +385,7 @@ class CapacityIT {
 
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(250))
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)

@@ -7,32 +7,32 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.harness.ClusterNodeProcess;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.MachineCluster;
+import io.spg99.harness.Machines;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.process.Program;
+import io.spg99.operations.pki.PlatformPki;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.replication.ReplicationTarget;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.FirstColumn;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.Limits;
-import io.spg99.tests.StockBuilds;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.ledger.PgbenchLedger;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.ClusterNodeProcess;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.MachineCluster;
-import io.spg99.tests.process.Machines;
-import io.spg99.tests.process.Program;
+import io.spg99.tests.support.FirstColumn;
+import io.spg99.tests.support.InstalledTools;
+import io.spg99.tests.support.StockBuilds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -283,12 +283,12 @@ class ClusterIT {
                 boolean renews = classPath.isEmpty() && RENEWING.contains(machine);
                 if (renews) {
                     cluster.age(machine);
-                    CertificateRenewal.assertDue(cluster.memberCertificate(machine));
+                    RenewalOfCertificates.assertDue(cluster.memberCertificate(machine));
                 }
                 node.startAgain(classPath);
                 cluster.awaitAllReady();
                 if (renews) {
-                    CertificateRenewal.await(cluster.memberCertificate(machine));
+                    RenewalOfCertificates.await(cluster.memberCertificate(machine));
                 }
                 if (classPath.isEmpty() && machine > MachineCluster.CONTROLS && machine < MachineCluster.GATEWAY) {
                     assertEquals(3, followers("rolling" + restarts), "the next Safekeeper may go: m" + machine);
@@ -365,7 +365,7 @@ class ClusterIT {
         try (Connection first = connect("postgres", MachineCluster.GATEWAY);
                 Connection second = connect("postgres", MachineCluster.ALL)) {
             JsonNode listed = Awaitility.await("both clients")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .until(
                             () -> cluster.api(1).get(path).body(),
                             page -> page.path("total").asInt() == 2
@@ -395,12 +395,12 @@ class ClusterIT {
             String name = "m" + MachineCluster.GATEWAY;
             cluster.machines().freeze(MachineCluster.GATEWAY);
             Awaitility.await(name + " is excluded")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .until(() -> state(name).equals("down"));
             cluster.machines().thaw(MachineCluster.GATEWAY);
             ledger.awaitProgress(20);
             Awaitility.await(name + " is a member again")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .until(() -> state(name).equals("up"));
             cluster.awaitAllReady();
             ledger.awaitProgress(50);
@@ -426,7 +426,7 @@ class ClusterIT {
                 tenant.path("pg_password").asText());
         cold.create();
         cluster.api(1).stop("bank", "pages");
-        cluster.api(1).awaitSnapshot("bank", "pages", Limits.HANG);
+        cluster.api(1).awaitSnapshot("bank", "pages", WaitLimits.HANG);
         try (Ledger ledger = startLedger("pages", MachineCluster.GATEWAY)) {
             ClusterNodeProcess compute = cluster.node(cluster.writersMachine(1, "bank", "pages"));
             for (MachineFault fault : List.of(MachineFault.FROZEN, MachineFault.CUT)) {
@@ -457,7 +457,7 @@ class ClusterIT {
     /** The next fault must not meet a Safekeeper or a member that is still away from the last one. */
     private void awaitRecovery(String database) {
         Awaitility.await("all nodes are up, and all Safekeepers follow")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .until(() -> {
                     cluster.awaitAllReady();
@@ -470,7 +470,7 @@ class ClusterIT {
     private static void awaitPageService(ColdTables cold, ClusterNodeProcess compute) throws IOException {
         long before = pageReads(compute, "source=pageserver");
         Awaitility.await("a Pageserver serves pages")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> {
@@ -562,7 +562,7 @@ class ClusterIT {
             woken.stop();
             cluster.api(1).stop("bank", "woken");
             for (int machine : MachineCluster.STORAGE_NODES) {
-                cluster.api(1).awaitSnapshot("bank", "woken", Limits.HANG);
+                cluster.api(1).awaitSnapshot("bank", "woken", WaitLimits.HANG);
                 int other = cluster.replace(machine);
                 // The cluster still lists the killed Pageserver. The wake has no block on its disk, and the snapshot
                 // of the stop may be up to the timeline's next Pageserver.
@@ -574,7 +574,7 @@ class ClusterIT {
                 awake.awaitProgress(20);
             }
             cluster.awaitAllReady();
-            cluster.api(1).awaitSnapshot("bank", "woken", Limits.HANG);
+            cluster.api(1).awaitSnapshot("bank", "woken", WaitLimits.HANG);
             for (Ledger ledger : asleep) {
                 ledger.verify();
                 ledger.close();

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.cluster.files.SavedKeysFile;
+import io.spg99.operations.files.SavedKeysFile;
 import io.spg99.storage.encryption.BucketKeyFile;
 import io.spg99.storage.encryption.BucketKeys;
-import io.spg99.testing.rules.Limits;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import io.spg99.tests.ledger.Ledger;
 import java.io.IOException;
@@ -88,14 +88,14 @@ class EncryptedClusterIT {
         }
         // The other control nodes learn that the keys are saved, and so do not warn while db1 is away.
         Awaitility.await("the record of saved keys")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> SavedKeysFile.read(cluster.data(3)).size() == 2);
         return new BucketKeyFile(cluster.bucketKeys(1)).keys();
     }
 
     private static void awaitProblems(ThreeMachines cluster, Predicate<String> wanted) {
         Awaitility.await("the problems")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(
                         () -> cluster.api(2)
                                 .get("/v2/health")

@@ -3,7 +3,7 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.tests.process.Program;
+import io.spg99.harness.process.Program;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.WaitLimits;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -24,7 +24,7 @@ final class HealthyCluster {
     static void await(Runnable awaitReady, List<ApiClient> apis, int nodes) {
         awaitReady.run();
         Awaitility.await("the cluster is healthy")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(250))
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)

@@ -3,9 +3,9 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.tests.Limits;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -46,7 +46,7 @@ final class LossOfAllDisks {
             admin.awaitDatabase(
                     "acme",
                     "preview",
-                    Limits.HANG,
+                    WaitLimits.HANG,
                     view -> !view.path("state").asText().equals("creating"));
             long afterBranch = ledger.mark();
             Instant marked = Instant.now();
@@ -54,7 +54,7 @@ final class LossOfAllDisks {
                 cluster.type(command);
             }
             // The loss is measured without asking the platform: all of the above is this old when the disks go.
-            Awaitility.await().atMost(Limits.HANG).until(() -> Instant.now().isAfter(marked.plus(MOST_LOST)));
+            Awaitility.await().atMost(WaitLimits.HANG).until(() -> Instant.now().isAfter(marked.plus(MOST_LOST)));
             ledger.awaitProgress(5);
             cluster.killAll();
             cluster.replaceMachine(1);

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.tests.Limits;
+import io.spg99.harness.Standbys;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Standbys;
 import java.io.UncheckedIOException;
 import org.awaitility.Awaitility;
 
@@ -37,7 +37,7 @@ final class LostWritersMachine {
             cluster.kill(writer);
             try {
                 Awaitility.await("the takeover")
-                        .atMost(Limits.HANG)
+                        .atMost(WaitLimits.HANG)
                         .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                         .until(() -> standbys(cluster, standby).takeovers() == 1
                                 && cluster.writersMachine(standby, DATABASE) == standby);
@@ -54,7 +54,7 @@ final class LostWritersMachine {
     }
 
     private static Standbys standbys(ThreeMachines cluster, int asked) {
-        return new Standbys(cluster.api(asked), ThreeMachines.TENANT, DATABASE, Limits.HANG);
+        return new Standbys(cluster.api(asked), ThreeMachines.TENANT, DATABASE, WaitLimits.HANG);
     }
 
     private static int machine(JsonNode name) {

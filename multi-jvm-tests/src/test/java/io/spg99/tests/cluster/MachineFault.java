@@ -1,6 +1,6 @@
 package io.spg99.tests.cluster;
 
-import io.spg99.tests.process.MachineCluster;
+import io.spg99.harness.MachineCluster;
 import java.io.IOException;
 
 /** What may happen to a machine, and how it returns from that. */

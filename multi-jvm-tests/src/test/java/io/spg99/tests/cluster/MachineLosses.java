@@ -3,12 +3,12 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.storage.thread.Blocking;
-import io.spg99.tests.Limits;
-import io.spg99.tests.fault.Figures;
+import io.spg99.base.thread.Blocking;
+import io.spg99.harness.ClusterNodeProcess;
+import io.spg99.harness.MachineCluster;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.faults.support.Figures;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ClusterNodeProcess;
-import io.spg99.tests.process.MachineCluster;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -208,7 +208,7 @@ final class MachineLosses {
         Duration pause;
         try {
             Awaitility.await("one side goes on without the other: " + parting)
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                     .untilAsserted(() -> assertEquals(allUpBut(alone), states(majority)));

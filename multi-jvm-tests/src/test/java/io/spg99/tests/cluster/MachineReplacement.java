@@ -3,9 +3,9 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.tls.TlsIdentity;
 import io.spg99.storage.replication.IdentitySocketFactory;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.tests.Limits;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -36,9 +36,9 @@ final class MachineReplacement {
             assertTrue(admits(1, lost), "the certificate works before the removal");
             cluster.kill(LOST);
             cluster.replaceMachine(LOST);
-            Awaitility.await("db3 is down").atMost(Limits.HANG).until(() -> state().equals("down"));
+            Awaitility.await("db3 is down").atMost(WaitLimits.HANG).until(() -> state().equals("down"));
             Awaitility.await("the system database runs on another machine")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .until(() -> cluster.api(1).get("/v2/tenants").status() == 200);
 
             assertFirstTokenIsUsed();
@@ -47,13 +47,13 @@ final class MachineReplacement {
             }
             cluster.awaitReady(LOST);
             Awaitility.await("the new Safekeeper is refilled")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .untilAsserted(() -> assertEquals(
                             "3 of 3 Safekeepers reachable", cluster.api(1).safekeepers()));
-            Awaitility.await("db3 is up").atMost(Limits.HANG).until(() -> state().equals("up"));
+            Awaitility.await("db3 is up").atMost(WaitLimits.HANG).until(() -> state().equals("up"));
             for (int machine : ThreeMachines.ALL) {
                 Awaitility.await(ThreeMachines.name(machine) + " refuses the certificate of the lost machine")
-                        .atMost(Limits.HANG)
+                        .atMost(WaitLimits.HANG)
                         .until(() -> !admits(machine, lost));
             }
             assertTrue(admits(1, copyMemberIdentity()), "the certificate of the new machine works");
@@ -94,7 +94,7 @@ final class MachineReplacement {
         try (SSLSocket socket = (SSLSocket) IdentitySocketFactory.context(identity)
                 .getSocketFactory()
                 .createSocket(cluster.address(machine), CLUSTER_PORT)) {
-            socket.setSoTimeout(Limits.HANG_SECONDS * 1000);
+            socket.setSoTimeout(WaitLimits.HANG_SECONDS * 1000);
             try {
                 socket.startHandshake();
                 socket.setSoTimeout(STAYS_OPEN_MILLIS);

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.tests.FirstColumn;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.StockBuilds;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.harness.MachineCluster;
+import io.spg99.harness.client.ApiClient;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.MachineCluster;
+import io.spg99.tests.support.FirstColumn;
+import io.spg99.tests.support.InstalledTools;
+import io.spg99.tests.support.StockBuilds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -46,9 +46,9 @@ final class MixedReleases {
         restart("forth", () -> {
             cluster.terminal(MACHINE).install(Optional.empty());
             MachineCluster.age(cluster.data(1), cluster.data(MACHINE));
-            CertificateRenewal.assertDue(certificate);
+            RenewalOfCertificates.assertDue(certificate);
         });
-        CertificateRenewal.await(certificate);
+        RenewalOfCertificates.await(certificate);
 
         ApiClient.Answer made = cluster.api(3)
                 .post(

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.harness.client.HttpProbe;
+import io.spg99.harness.client.Metrics;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.tests.Limits;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.HttpProbe;
-import io.spg99.tests.process.Metrics;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -78,7 +78,7 @@ final class PageserverOutage {
                         login.path("password").asText());
                 cold.create();
                 cluster.api(1).stop(ThreeMachines.TENANT, database);
-                cluster.api(1).awaitSnapshot(ThreeMachines.TENANT, database, Limits.HANG);
+                cluster.api(1).awaitSnapshot(ThreeMachines.TENANT, database, WaitLimits.HANG);
                 cold.readNext();
                 writer = cluster.writersMachine(1, database);
                 if (writer != pageserver) {
@@ -114,7 +114,7 @@ final class PageserverOutage {
     private void awaitPageService(ColdTables cold) throws IOException {
         long before = pageReads("source=pageserver");
         Awaitility.await("a Pageserver serves pages")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> {

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Rounds;
-import io.spg99.tests.Limits;
-import io.spg99.tests.RoleClients;
+import io.spg99.harness.client.HttpProbe;
+import io.spg99.harness.client.Metrics;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.HttpProbe;
-import io.spg99.tests.process.Metrics;
+import io.spg99.tests.support.RoleClients;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -90,7 +90,7 @@ final class PlannedWork {
 
     private boolean acceptsWhenNotReady(int machine) {
         Awaitility.await()
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollInterval(Duration.ofMillis(100))
                 .until(() -> !cluster.isReady(machine));
         try (Socket gateway = new Socket(InetAddress.getByName(cluster.address(machine)), 6432)) {
@@ -123,7 +123,7 @@ final class PlannedWork {
         List<String> all = Stream.concat(DATABASES.stream(), Stream.of("shop")).toList();
         all.forEach(database -> cluster.api(1).stop(ThreeMachines.TENANT, database));
         Awaitility.await("a sleeping database has moved to db" + machine)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> all.stream().anyMatch(database -> cluster.writersMachine(1, database) == machine));
     }
 
@@ -134,7 +134,7 @@ final class PlannedWork {
         awaitProgress();
         assertFalse(writers(machine).contains(machine));
         Awaitility.await("each database has moved by a handoff")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> completedHandoffs() >= handoffs + databases);
         requireAtMost(RESTART_PAUSE, List.of(longestPause("drain of db" + machine)));
     }
@@ -171,11 +171,11 @@ final class PlannedWork {
                     awaitProgress();
                     for (int other : others(machine)) {
                         Awaitility.await("the API of db" + other + " has the database on a machine that runs")
-                                .atMost(Limits.HANG)
+                                .atMost(WaitLimits.HANG)
                                 .until(() -> cluster.writersMachine(other, DATABASES.getFirst()) != machine);
                     }
                     Awaitility.await()
-                            .atMost(Limits.HANG)
+                            .atMost(WaitLimits.HANG)
                             .until(() -> Instant.now().isAfter(thaw));
                 } finally {
                     cluster.thaw(machine);

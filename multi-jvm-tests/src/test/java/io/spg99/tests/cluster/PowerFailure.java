@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.tests.Limits;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -42,7 +42,7 @@ final class PowerFailure {
             wakeAllDatabases();
             startAndTryBootstrap(List.of(1));
             Awaitility.await()
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .untilAsserted(() -> assertEquals(
                             List.of("up", "up", "up"),
                             cluster.api(1).get("/v2/nodes").body().findValuesAsText("state")));
@@ -64,7 +64,7 @@ final class PowerFailure {
         for (int machine : machines) {
             ApiClient revoked = cluster.api(machine, bootstrap);
             Awaitility.await(ThreeMachines.name(machine) + " is ready")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .pollInterval(Duration.ofMillis(500))
                     .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                     .until(() -> {

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Browser;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.Browser;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.WaitLimits;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,7 +66,7 @@ final class ProblemViews {
         browser.click("a[href=\"#/cluster\"]", "");
         browser.see("h1", "Cluster");
         Awaitility.await("Prometheus scrapes all nodes")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .until(() -> prometheus.scraped() == ThreeMachines.ALL.size());
     }
@@ -85,7 +85,7 @@ final class ProblemViews {
 
     private void await(Set<Problem> expected, String status) {
         Awaitility.await()
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> {

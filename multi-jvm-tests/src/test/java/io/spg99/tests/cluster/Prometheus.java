@@ -1,11 +1,11 @@
 package io.spg99.tests.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Program;
-import io.spg99.tests.process.ReservedPorts;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.process.Program;
+import io.spg99.harness.process.ReservedPorts;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +68,6 @@ final class Prometheus implements AutoCloseable {
 
     @Override
     public void close() {
-        Program.end(process, Limits.HANG);
+        Program.end(process, WaitLimits.HANG);
     }
 }

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.harness.client.PrintedDsn;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.PrintedDsn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

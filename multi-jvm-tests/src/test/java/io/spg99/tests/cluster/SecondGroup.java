@@ -2,7 +2,7 @@ package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.tests.Limits;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -24,7 +24,7 @@ record SecondGroup(ThreeMachines cluster) {
                 cluster.type(command);
             }
             Awaitility.await("the second group serves")
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .until(() -> cluster.api(1)
                                     .get("/v2/safekeeper-groups")
                                     .body()

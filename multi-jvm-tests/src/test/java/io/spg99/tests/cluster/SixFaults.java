@@ -2,12 +2,12 @@ package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.tests.Limits;
+import io.spg99.harness.client.Browser;
+import io.spg99.harness.process.Program;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.cluster.ProblemViews.Problem;
-import io.spg99.tests.fault.SmallDisk;
+import io.spg99.tests.faults.support.SmallDisk;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.Browser;
-import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class SixFaults {
         cluster.kill(VICTIM);
         // This wake begins while the cluster still counts on the machine. Its reads must not fail.
         Awaitility.await("a sleeping database wakes")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .ignoreExceptionsMatching(SixFaults::isLostConnection)
                 .until(() -> {

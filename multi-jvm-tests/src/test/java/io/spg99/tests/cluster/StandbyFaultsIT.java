@@ -5,18 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.MachineCluster;
+import io.spg99.harness.Machines;
+import io.spg99.harness.PostgresProcesses;
+import io.spg99.harness.Standbys;
+import io.spg99.harness.process.ProcessSignal;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.MachineCluster;
-import io.spg99.tests.process.Machines;
-import io.spg99.tests.process.PostgresProcesses;
-import io.spg99.tests.process.ProcessSignal;
-import io.spg99.tests.process.Standbys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -124,7 +124,7 @@ class StandbyFaultsIT {
                     .awaitDatabase(
                             TENANT,
                             database,
-                            Limits.HANG,
+                            WaitLimits.HANG,
                             view -> view.path("standby_state").asText().equals("following")
                                     && standby(view) != standby(first));
             assertEquals(first.path("generation"), after.path("generation"));
@@ -220,7 +220,7 @@ class StandbyFaultsIT {
                 .awaitDatabase(
                         TENANT,
                         database,
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         view -> view.path("standby_state").asText().equals("following")
                                 && standby(view) != writer(first));
     }
@@ -232,7 +232,7 @@ class StandbyFaultsIT {
         send(ProcessSignal.STOP, frozen);
         killWriter(first);
         Awaitility.await("the takeover has begun")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> !cluster()
                         .api(writer(first))
                         .database(TENANT, database)
@@ -253,7 +253,7 @@ class StandbyFaultsIT {
 
     private void awaitTakeovers(int count, int standby) {
         Awaitility.await("the takeover")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .until(() -> standbys(standby).takeovers() == count
                         && cluster().writersMachine(standby, TENANT, database) == standby);
@@ -274,7 +274,7 @@ class StandbyFaultsIT {
     }
 
     private Standbys standbys(int asked) {
-        return new Standbys(cluster().api(asked), TENANT, database, Limits.HANG);
+        return new Standbys(cluster().api(asked), TENANT, database, WaitLimits.HANG);
     }
 
     private MachineCluster cluster() {

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.lifecycle.catalog.Queries;
-import io.spg99.storage.agent.Statements;
-import io.spg99.tests.Limits;
-import io.spg99.tests.fault.Diagnosis;
-import io.spg99.tests.fault.Figures;
+import io.spg99.catalog.sql.Queries;
+import io.spg99.harness.Standbys;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.process.Program;
+import io.spg99.storage.agent.AgentStatements;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.faults.support.FailureDiagnosis;
+import io.spg99.tests.faults.support.Figures;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Program;
-import io.spg99.tests.process.Standbys;
 import java.io.Closeable;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -108,7 +108,7 @@ final class StuckWriters implements AutoCloseable {
                 diagnosis(third, bank).awaitReplacement();
                 awaitTakeover(bank);
             } else {
-                Instant noticed = Instant.now().plus(Diagnosis.BEYOND_DETECTION);
+                Instant noticed = Instant.now().plus(FailureDiagnosis.BEYOND_DETECTION);
                 eventually("the fault has lasted").until(() -> Instant.now().isAfter(noticed));
                 awaitLargeCommit(bank, third);
                 for (int gateway : ThreeMachines.ALL) {
@@ -133,7 +133,7 @@ final class StuckWriters implements AutoCloseable {
         Ledger ledger = bank.at(gateway);
         int goal = ledger.acknowledged() + 10;
         String machine = ThreeMachines.name(gateway);
-        Diagnosis diagnosis = diagnosis(asked, bank);
+        FailureDiagnosis diagnosis = diagnosis(asked, bank);
         eventually("the clients of " + machine + " commit, or the cause is shown")
                 .untilAsserted(() -> {
                     boolean isShown = diagnosis.names("the Gateway at " + cluster.address(gateway))
@@ -159,7 +159,7 @@ final class StuckWriters implements AutoCloseable {
                 .ignoreExceptionsInstanceOf(SQLException.class)
                 .untilAsserted(() -> {
                     try (Connection connection = connect(bank.name(), gateway)) {
-                        Statements.execute(connection, "INSERT INTO visit SELECT generate_series(1, 1000)");
+                        AgentStatements.execute(connection, "INSERT INTO visit SELECT generate_series(1, 1000)");
                     }
                 });
     }
@@ -192,7 +192,7 @@ final class StuckWriters implements AutoCloseable {
             }
         }
         eventually("no problem is left")
-                .untilAsserted(() -> assertEquals(List.of(), Diagnosis.problems(cluster.api(1))));
+                .untilAsserted(() -> assertEquals(List.of(), FailureDiagnosis.problems(cluster.api(1))));
     }
 
     private String create() {
@@ -223,9 +223,9 @@ final class StuckWriters implements AutoCloseable {
                         "{\"autoscale\":false,\"standby\":" + standby + "}");
         assertEquals(200, changed.status(), changed::toString);
         try (Connection connection = connect(name, 1)) {
-            Statements.execute(connection, "CREATE TABLE visit (n int)");
+            AgentStatements.execute(connection, "CREATE TABLE visit (n int)");
             for (int gateway : ThreeMachines.ALL) {
-                Statements.execute(connection, "CREATE SCHEMA g" + gateway);
+                AgentStatements.execute(connection, "CREATE SCHEMA g" + gateway);
                 Ledger ledger = cluster.ledger(name, gateway)
                         .at(cluster.jdbcUrl(name, gateway) + "&socketTimeout=0&currentSchema=g" + gateway)
                         .thinking(Duration.ofMillis(100));
@@ -251,16 +251,16 @@ final class StuckWriters implements AutoCloseable {
     }
 
     private Standbys standbys(String database) {
-        return new Standbys(cluster.api(1), ThreeMachines.TENANT, database, Limits.HANG);
+        return new Standbys(cluster.api(1), ThreeMachines.TENANT, database, WaitLimits.HANG);
     }
 
-    private Diagnosis diagnosis(int asked, Bank bank) {
-        return new Diagnosis(cluster.api(asked), ThreeMachines.TENANT, bank.name());
+    private FailureDiagnosis diagnosis(int asked, Bank bank) {
+        return new FailureDiagnosis(cluster.api(asked), ThreeMachines.TENANT, bank.name());
     }
 
     private static ConditionFactory eventually(String what) {
         return Awaitility.await(what)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500));
     }

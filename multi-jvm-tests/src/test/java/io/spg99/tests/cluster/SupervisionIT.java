@@ -6,17 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.Ci;
-import io.spg99.testing.rules.Jdbc;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.FarBucket;
-import io.spg99.tests.process.LoopbackCluster;
-import io.spg99.tests.process.NodeLogs;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.FarBucket;
+import io.spg99.harness.LoopbackCluster;
+import io.spg99.harness.NodeLogs;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.Ci;
+import io.spg99.testrules.Jdbc;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -237,7 +237,7 @@ class SupervisionIT {
         }
 
         api.stop("shop", name);
-        api.awaitSnapshot("shop", name, Limits.HANG);
+        api.awaitSnapshot("shop", name, WaitLimits.HANG);
         execute("app", "CREATE DATABASE %s_copy TEMPLATE %s".formatted(name, name));
 
         assertEquals("new", query(name + "_copy", "TABLE t"));

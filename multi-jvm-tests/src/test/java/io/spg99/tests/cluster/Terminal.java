@@ -3,9 +3,9 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.InstalledPackage;
-import io.spg99.tests.process.JavaProcess;
+import io.spg99.harness.InstalledPackage;
+import io.spg99.harness.JavaProcess;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +59,8 @@ final class Terminal {
         useOptions(JavaProcess.optionsForOneStart(classPath));
     }
 
-    private void useOptions(List<String> options) throws IOException {
+    private void useOptions(List<String> ofBuild) throws IOException {
+        List<String> options = FormerMain.addTo(ofBuild, home.resolve("former-main"));
         Files.write(
                 javaOptions(), options.stream().map(word -> '"' + word + '"').toList());
     }
@@ -109,7 +110,7 @@ final class Terminal {
     /** Runs a command, which must end with this exit code, and returns its output. */
     String type(String command, int exitCode) throws IOException, InterruptedException {
         Process process = begin(command, "command.out");
-        boolean ended = process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS);
+        boolean ended = process.waitFor(WaitLimits.HANG_SECONDS, TimeUnit.SECONDS);
         process.destroyForcibly();
         String said = said("command.out");
         assertTrue(ended, command + " does not end: " + said);

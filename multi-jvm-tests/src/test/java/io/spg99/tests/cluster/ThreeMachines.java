@@ -5,19 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.storage.file.FileTree;
-import io.spg99.tests.Limits;
-import io.spg99.tests.fault.SmallDisk;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.InstalledPackage;
+import io.spg99.harness.Machines;
+import io.spg99.harness.NodeLogs;
+import io.spg99.harness.S3Server;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.HttpProbe;
+import io.spg99.harness.client.PrintedDsn;
+import io.spg99.harness.process.Program;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.faults.support.SmallDisk;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.HttpProbe;
-import io.spg99.tests.process.InstalledPackage;
-import io.spg99.tests.process.Machines;
-import io.spg99.tests.process.NodeLogs;
-import io.spg99.tests.process.PrintedDsn;
-import io.spg99.tests.process.Program;
-import io.spg99.tests.process.S3Server;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -316,7 +316,7 @@ final class ThreeMachines implements AutoCloseable {
     /** Waits until the machine's node has printed these words since its start. */
     void awaitWords(int machine, String words) {
         Awaitility.await(name(machine) + " says: " + words)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollInterval(LOOK_AGAIN)
                 .untilAsserted(() -> {
                     String said = terminal(machine).said("node.out");
@@ -367,7 +367,7 @@ final class ThreeMachines implements AutoCloseable {
 
     void awaitReady(int machine) {
         Awaitility.await(name(machine) + " is ready")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(LOOK_AGAIN)
                 .until(() -> isReady(machine));
@@ -385,7 +385,7 @@ final class ThreeMachines implements AutoCloseable {
     void stop(int machine) throws InterruptedException {
         Process node = node(machine);
         node.destroy();
-        assertTrue(node.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS), name(machine) + " does not stop");
+        assertTrue(node.waitFor(WaitLimits.HANG_SECONDS, TimeUnit.SECONDS), name(machine) + " does not stop");
     }
 
     /** Ends all processes of the machine at once, as a loss of power does. */
@@ -393,7 +393,7 @@ final class ThreeMachines implements AutoCloseable {
         // Otherwise the node would see its launcher end, and begin an orderly stop.
         machines.freeze(machine);
         machines.kill(machine);
-        Program.end(node(machine), Limits.HANG);
+        Program.end(node(machine), WaitLimits.HANG);
     }
 
     void killAll() throws IOException {
@@ -530,7 +530,7 @@ final class ThreeMachines implements AutoCloseable {
     int writersMachine(int asked, String database) {
         // The API answers 503 for as long as the system database is starting on another machine.
         String worker = api(asked)
-                .awaitDatabase(TENANT, database, Limits.HANG, view -> view.hasNonNull("worker_id"))
+                .awaitDatabase(TENANT, database, WaitLimits.HANG, view -> view.hasNonNull("worker_id"))
                 .path("worker_id")
                 .asText();
         return Integer.parseInt(worker.substring("db".length()));

@@ -6,17 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.cluster.machine.Joining;
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.postgres.Programs;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.ClusterNodeProcess;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.NodeLogs;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.ClusterNodeProcess;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.NodeLogs;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.postgres.Programs;
+import io.spg99.server.machine.MachineJoin;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -67,7 +67,7 @@ class TwelveNodesIT {
     private static final String FIRST = NAMES.getFirst();
 
     /** Twelve starts share the processors. */
-    private static final Duration START_LIMIT = Limits.HANG.multipliedBy(3);
+    private static final Duration START_LIMIT = WaitLimits.HANG.multipliedBy(3);
 
     private final Map<String, ClusterNodeProcess> nodes = new LinkedHashMap<>();
 
@@ -124,7 +124,7 @@ class TwelveNodesIT {
             await("the API", () -> api.get("/v2/health").status() > 0);
             Path objects = Files.createDirectories(data(FIRST).resolve("objects"));
             for (String name : NAMES.subList(1, NAMES.size())) {
-                Joining.run(
+                MachineJoin.run(
                         config(name),
                         api.post("/v2/nodes/tokens", "{}").body().path("token").asText(),
                         said -> {});

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.storage.file.FileTree;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.Limits;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.support.InstalledTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,7 +116,7 @@ final class UnevenBuilds {
                 .awaitDatabase(
                         ThreeMachines.TENANT,
                         created.getLast(),
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         view -> view.hasNonNull("postgres_build"));
     }
 
@@ -140,7 +140,7 @@ final class UnevenBuilds {
 
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .pollInterval(Duration.ofMillis(500))
                 .until(condition);
     }

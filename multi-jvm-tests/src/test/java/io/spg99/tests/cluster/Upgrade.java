@@ -3,11 +3,11 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.tests.DocumentedSettings;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.StockBuilds;
+import io.spg99.harness.process.Program;
 import io.spg99.tests.ledger.Ledger;
-import io.spg99.tests.process.Program;
+import io.spg99.tests.support.DocumentedSettings;
+import io.spg99.tests.support.InstalledTools;
+import io.spg99.tests.support.StockBuilds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

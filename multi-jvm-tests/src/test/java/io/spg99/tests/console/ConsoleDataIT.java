@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.Browser;
-import io.spg99.tests.process.DevProcess;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.Browser;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +76,9 @@ class ConsoleDataIT {
     }
 
     private void awaitValue(String expected, String query) {
-        Awaitility.await(query).atMost(Limits.HANG).until(() -> tabs.sql(query).equals(expected));
+        Awaitility.await(query)
+                .atMost(WaitLimits.HANG)
+                .until(() -> tabs.sql(query).equals(expected));
     }
 
     @Test

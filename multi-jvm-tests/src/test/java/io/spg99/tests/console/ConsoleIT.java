@@ -8,15 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Browser;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.EventFollower;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.Browser;
+import io.spg99.harness.client.EventFollower;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -202,7 +202,10 @@ class ConsoleIT {
         browser.see(".message", "It can be undeleted until ");
         browser.see("h1", "Databases");
         api.awaitDatabase(
-                "demo", "shop", Limits.HANG, json -> json.path("error").asText().equals("NotFound"));
+                "demo",
+                "shop",
+                WaitLimits.HANG,
+                json -> json.path("error").asText().equals("NotFound"));
         // A refresh that overlaps the deletion rightly gets 404, and the browser logs each such answer.
         List<String> complaints = browser.complaints();
         complaints.removeIf(complaint -> complaint.matches(".*/dbs/shop - .* status of 404 .*"));
@@ -444,7 +447,7 @@ class ConsoleIT {
         browser.open("about:blank");
         api.delete("/v2/tenants/new$comer?cascade=true");
         Awaitility.await("the tenant's deletion")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> api.get("/v2/tenants/new$comer").status() == 404);
     }
 
@@ -476,7 +479,7 @@ class ConsoleIT {
                 Statement statement = connection.createStatement()) {
             login(api);
             browser.click(".chip", "By load");
-            Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+            Awaitility.await().atMost(WaitLimits.HANG).untilAsserted(() -> {
                 statement.execute("SELECT count(*) FROM (SELECT generate_series(1, 5000000)) AS numbers");
                 assertTrue(browser.shows("th[aria-sort=descending]", "CPU"));
                 assertTrue(browser.shows("tbody tr:first-child", "reports"));
@@ -563,7 +566,7 @@ class ConsoleIT {
         String running =
                 "{\"query\":\"SELECT 1 FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(3600)' AND state = 'active'\"}";
         Awaitility.await("the query is cancelled")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> api.post("/v2/tenants/demo/dbs/editor/sql", running)
                         .body()
                         .path("rows")
@@ -586,7 +589,7 @@ class ConsoleIT {
         page("#/databases/demo/app/metrics");
         browser.see(".charts h2", "CPU");
         Awaitility.await("a chart is drawn")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> browser.run("return document.querySelectorAll('.plot canvas').length")
                                 .asInt()
                         == browser.run("return document.querySelectorAll('.plot').length")
@@ -625,7 +628,8 @@ class ConsoleIT {
             browser.see(".statements code", "pg_sleep(600)");
             browser.click(".statements button", "Cancel");
             assertEquals(
-                    "57014", failure.get(Limits.HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
+                    "57014",
+                    failure.get(WaitLimits.HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
         }
         browser.see(".running", "it is asleep");
         browser.see(".statistics code", "SELECT $1 + $2 AS answer");
@@ -678,7 +682,7 @@ class ConsoleIT {
         browser.run("performance.clearResourceTimings()");
         page("#/databases/demo/app/queries");
         Awaitility.await("the page to ask three times")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> browser.run(
                                         "return performance.getEntriesByType('resource')"
                                                 + ".filter(({ name }) => name.includes('/v2/tenants/demo/dbs/app/queries')).length")
@@ -701,7 +705,7 @@ class ConsoleIT {
         api.awaitDatabase(
                 "demo",
                 "browsed",
-                Limits.HANG,
+                WaitLimits.HANG,
                 json -> json.path("state").asText().equals("stopped"));
         browser.see(".tabs .state", "Asleep");
         assertEquals(1, tabs.sent().size(), "the page asks the database once");

@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.base.file.FileTree;
 import io.spg99.base.text.Quoting;
-import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
-import io.spg99.tests.Shadows;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Browser;
-import io.spg99.tests.process.DevProcess;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.Browser;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.Shadows;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -104,7 +104,7 @@ class ConsolePagesIT {
 
     private void page(String hash) {
         browser.run("location.hash = arguments[0]", hash);
-        Awaitility.await(hash).atMost(Limits.HANG).until(() -> !browser.shows("main .loading", ""));
+        Awaitility.await(hash).atMost(WaitLimits.HANG).until(() -> !browser.shows("main .loading", ""));
     }
 
     @Test
@@ -184,7 +184,7 @@ class ConsolePagesIT {
                 .awaitDatabase(
                         "demo",
                         "kept",
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         now -> now.path("point_schedule").asText().equals(schedule));
     }
 
@@ -497,7 +497,9 @@ class ConsolePagesIT {
                 "Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", downloads.toString()));
         browser.click("button", "Export CSV");
         Path file = downloads.resolve("million.csv");
-        Awaitility.await("the download").atMost(Limits.HANG).until(() -> Files.exists(file) && Files.size(file) > 0);
+        Awaitility.await("the download")
+                .atMost(WaitLimits.HANG)
+                .until(() -> Files.exists(file) && Files.size(file) > 0);
         List<String> lines = Files.readAllLines(file);
         assertEquals(1_000_001, lines.size());
         assertEquals(List.of("id,label", "1000000,'=0", "1,'=1"), List.of(lines.get(0), lines.get(1), lines.getLast()));
@@ -689,7 +691,7 @@ class ConsolePagesIT {
         check();
         browser.click("dialog button", "Done");
         browser.click("button", "Turn jobs on");
-        dev.api().awaitDatabase("demo", "scheduled", Limits.HANG, now -> now.hasNonNull("next_job_at"));
+        dev.api().awaitDatabase("demo", "scheduled", WaitLimits.HANG, now -> now.hasNonNull("next_job_at"));
         scheduled.open("");
         browser.see(".facts dt", "Next job");
         dev.api().delete(path + "?force=true&purge=true");
@@ -785,7 +787,7 @@ class ConsolePagesIT {
                 .awaitDatabase(
                         "demo",
                         "shop",
-                        Limits.HANG,
+                        WaitLimits.HANG,
                         view -> view.path("live_bytes").asLong() > 100_000);
         shop.sql("CREATE USER leaver PASSWORD 'leaked-password'");
         shop.sql("DELETE FROM " + NASTY_NAME);

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.Browser;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.Browser;
+import io.spg99.testrules.WaitLimits;
 import org.awaitility.Awaitility;
 
 /** The tabs that work inside one database, as a user of the browser operates them. */
@@ -57,13 +57,13 @@ record DataTabs(Browser browser, ApiClient api, String database) {
     void submit() {
         browser.click("dialog button[type=submit]", "");
         Awaitility.await("the dialog to close")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> !browser.shows("dialog", "") || browser.shows("dialog .problem", ""));
         assertEquals(
                 "",
                 browser.run("return document.querySelector('dialog .problem')?.textContent ?? ''")
                         .asText());
-        Awaitility.await("the rows").atMost(Limits.HANG).until(() -> !browser.shows("[aria-busy=true]", ""));
+        Awaitility.await("the rows").atMost(WaitLimits.HANG).until(() -> !browser.shows("[aria-busy=true]", ""));
     }
 
     /** From now on, {@link #sent} has what the page sends. */

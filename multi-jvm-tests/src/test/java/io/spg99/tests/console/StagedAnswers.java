@@ -1,6 +1,6 @@
 package io.spg99.tests.console;
 
-import io.spg99.tests.process.Browser;
+import io.spg99.harness.client.Browser;
 import java.util.ArrayList;
 import java.util.List;
 

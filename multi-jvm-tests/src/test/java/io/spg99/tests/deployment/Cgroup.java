@@ -1,7 +1,7 @@
 package io.spg99.tests.deployment;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.tests.Limits;
+import io.spg99.base.file.FileTree;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ record Cgroup(List<Path> directories) implements AutoCloseable {
     public void close() {
         for (Path directory : directories) {
             Awaitility.await("no process is left in " + directory)
-                    .atMost(Limits.HANG)
+                    .atMost(WaitLimits.HANG)
                     .pollDelay(Duration.ZERO)
                     .ignoreExceptions()
                     .untilAsserted(() -> {

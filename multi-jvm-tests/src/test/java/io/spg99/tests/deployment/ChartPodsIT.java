@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,7 +126,7 @@ class ChartPodsIT {
                 "kubectl get pods --selector app.kubernetes.io/name=spg99 --output"
                         + " 'jsonpath={range .items[*]}{.metadata.name} {.metadata.labels.topology\\.kubernetes\\.io/zone} up{\"\\n\"}{end}'");
         Awaitility.await()
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .untilAsserted(() -> assertEquals(
                         pods.lines().sorted().toList(),
                         new ObjectMapper()
@@ -201,7 +201,7 @@ class ChartPodsIT {
         }
 
         GatewayLedger ledger = startLedger(dsn);
-        Command watch = operator.start(
+        LabCommand watch = operator.start(
                 "kubectl get pods --watch --output 'jsonpath={.metadata.name} {.status.containerStatuses[0].state}{\"\\n\"}'");
         deploy(HELM
                 + WAIT

@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.Limits;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.deployment.ContainerCases.Call;
 import io.spg99.tests.deployment.ContainerCases.Volume;
-import io.spg99.tests.fault.Neighbours;
+import io.spg99.tests.faults.support.Neighbours;
+import io.spg99.tests.support.InstalledTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ class DockerIT {
     /** It gives up before the test does, so that a failure shows the container's log. */
     private static final String UP =
             "docker compose up --wait --wait-timeout %d || { docker compose logs --timestamps; false; }"
-                    .formatted(Limits.HANG_SECONDS - 10);
+                    .formatted(WaitLimits.HANG_SECONDS - 10);
 
     private static Lab lab;
     private static Machine laptop;
@@ -262,7 +262,7 @@ class DockerIT {
             JsonNode dev =
                     new ObjectMapper().readTree(laptop.run("docker exec shared cat /var/lib/spg99/.spg99/dev.json"));
             clients.environment().put("SPG99_TOKEN", dev.required("api_key").asText());
-            Command.start(clients).output(Limits.HANG.multipliedBy(3));
+            LabCommand.start(clients).output(WaitLimits.HANG.multipliedBy(3));
         } finally {
             laptop.run("docker rm --force shared");
         }

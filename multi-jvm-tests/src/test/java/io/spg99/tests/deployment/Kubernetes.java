@@ -2,7 +2,7 @@ package io.spg99.tests.deployment;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.spg99.tests.Limits;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,13 +49,13 @@ record Kubernetes(Lab lab, Machine operator, List<Machine> workers) {
 
     void load(Path image, String name) throws IOException {
         lab.share(image, name + ".archive");
-        List<Command> imports = new ArrayList<>();
+        List<LabCommand> imports = new ArrayList<>();
         for (Machine worker : workers) {
             // With --force, gzip passes an uncompressed archive on.
             imports.add(worker.start(
                     "gzip -dc --force /share/%s.archive | ctr --namespace k8s.io images import -".formatted(name)));
         }
-        for (Command running : imports) {
+        for (LabCommand running : imports) {
             running.output(Packages.IMAGE_LIMIT);
         }
     }
@@ -73,13 +73,14 @@ record Kubernetes(Lab lab, Machine operator, List<Machine> workers) {
     /** Runs a script that waits for pods. If it fails, the message has their states and their logs. */
     String deploy(String script) throws IOException {
         long began = System.nanoTime();
-        Command.Result result = operator.start(script).end(ROLLOUT_LIMIT.plus(Limits.HANG));
+        LabCommand.Result result = operator.start(script).end(ROLLOUT_LIMIT.plus(WaitLimits.HANG));
         System.out.printf("%d s: %s%n", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began), script);
         if (result.code() != 0) {
-            fail(result.output() + "\n" + operator.start("""
+            fail(result.output() + "\n"
+                    + operator.start("""
                     kubectl get pods --output wide
                     kubectl logs --selector app.kubernetes.io/name --all-containers --prefix --tail 15 --ignore-errors
-                    """).end(Limits.HANG).output());
+                    """).end(WaitLimits.HANG).output());
         }
         return result.output();
     }

@@ -3,12 +3,12 @@ package io.spg99.tests.deployment;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.Machines;
-import io.spg99.tests.process.Program;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.Machines;
+import io.spg99.harness.process.Program;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.InstalledTools;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -70,14 +70,14 @@ final class Lab implements AutoCloseable {
                 mkdir -p debian share/bin
                 tar --extract --directory=debian --exclude='./dev/*'
                 """;
-        Command.start(inside("sh", "-ec", script).redirectInput(debian.toFile()))
-                .output(Limits.HANG);
+        LabCommand.start(inside("sh", "-ec", script).redirectInput(debian.toFile()))
+                .output(WaitLimits.HANG);
         share(RESOURCES.resolve("lab"), "lab");
     }
 
     private static ProcessHandle childOf(ProcessHandle parent) {
         return Awaitility.await("a child of " + parent)
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> parent.children().findAny(), Optional::isPresent)
                 .orElseThrow();
     }
@@ -97,9 +97,9 @@ final class Lab implements AutoCloseable {
     /** Copies a file or a directory of the host to {@code /share/NAME}. */
     void share(Path source, String name) throws IOException {
         String script = "cp -RL \"$0\" \"$1\" && chmod -R a+rX \"$1\" && chown -R $2:$2 \"$1\"";
-        Command.start(new ProcessBuilder(
+        LabCommand.start(new ProcessBuilder(
                         "sh", "-c", script, source.toString(), shared(name).toString(), Integer.toString(ROOT)))
-                .output(Limits.HANG);
+                .output(WaitLimits.HANG);
     }
 
     /** Skips the test if one of these programs is not on the PATH. */
@@ -144,7 +144,7 @@ final class Lab implements AutoCloseable {
             input.write('\n');
         }
         Awaitility.await(name + " has booted")
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> !process.isAlive() || Files.readString(console).contains("has booted"));
         assertTrue(process.isAlive(), Files.readString(console));
         return new Machine(childOf(childOf(process.toHandle())).pid(), console);
@@ -154,7 +154,7 @@ final class Lab implements AutoCloseable {
     public void close() throws IOException {
         holder.getOutputStream().close();
         cgroups.forEach(Cgroup::close);
-        Program.end(holder, Limits.HANG);
+        Program.end(holder, WaitLimits.HANG);
         FileTree.delete(directory);
     }
 }

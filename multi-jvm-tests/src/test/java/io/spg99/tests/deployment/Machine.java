@@ -3,7 +3,7 @@ package io.spg99.tests.deployment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.spg99.tests.Limits;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,27 +34,27 @@ record Machine(long init, Path console) {
         return builder;
     }
 
-    Command start(String script) throws IOException {
+    LabCommand start(String script) throws IOException {
         List<String> command = new ArrayList<>(List.of("nsenter", "--all", "--target=" + init));
         command.addAll(List.of("bash", "-e", "-o", "pipefail", "-c", "cd\n" + script));
-        return Command.start(withOwnEnvironment(command));
+        return LabCommand.start(withOwnEnvironment(command));
     }
 
     /** Returns the output of a script that must succeed. */
     String run(String script) throws IOException {
-        return start(script).output(Limits.HANG);
+        return start(script).output(WaitLimits.HANG);
     }
 
     /** Returns the output of a script that must fail. */
     String refusal(String script) throws IOException {
-        Command.Result result = start(script).end(Limits.HANG);
+        LabCommand.Result result = start(script).end(WaitLimits.HANG);
         assertNotEquals(0, result.code(), script + "\n" + result.output());
         return result.output();
     }
 
     /** Repeats a script until it succeeds. */
     void await(String script) {
-        await(script, Limits.HANG);
+        await(script, WaitLimits.HANG);
     }
 
     void await(String script, Duration limit) {
@@ -64,7 +64,7 @@ record Machine(long init, Path console) {
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> {
-                    Command.Result result = start(script).end(Limits.HANG);
+                    LabCommand.Result result = start(script).end(WaitLimits.HANG);
                     assertEquals(
                             0,
                             result.code(),

@@ -2,11 +2,11 @@ package io.spg99.tests.deployment;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.file.Prepared;
-import io.spg99.tests.InstalledTools;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.InstalledPackage;
+import io.spg99.base.file.FileTree;
+import io.spg99.base.file.Prepared;
+import io.spg99.harness.InstalledPackage;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.InstalledTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ final class Packages {
     static final String PREVIOUS = "0.0.0-previous";
 
     /** An image has a gigabyte, and its build installs packages, and runs the platform. */
-    static final Duration IMAGE_LIMIT = Limits.HANG.multipliedBy(6);
+    static final Duration IMAGE_LIMIT = WaitLimits.HANG.multipliedBy(6);
 
     /** A shell function that takes a directory {@code distribution}, and the version of an archive in the working directory. */
     private static final String BUILD_IMAGE = """
@@ -130,7 +130,7 @@ final class Packages {
                         "RELEASES",
                         InstalledTools.directory("releases").toString()));
         try {
-            Command.start(builder.directory(work.toFile())).output(IMAGE_LIMIT);
+            LabCommand.start(builder.directory(work.toFile())).output(IMAGE_LIMIT);
         } finally {
             FileTree.delete(work);
         }

@@ -2,9 +2,10 @@ package io.spg99.tests.deployment;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.LongRunning;
-import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
+import io.spg99.testrules.LongRunning;
+import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.PatientNodes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,7 @@ class SystemdIT {
               object-storage { kind = s3, s3 { bucket = spg99, endpoint = "http://10.0.0.1:9000" } }
               object-storage.key-file = /etc/spg99/bucket.keys
             }
-            """.formatted(number, number + 1) + Limits.FAILURE_DETECTOR;
+            """.formatted(number, number + 1) + PatientNodes.FAILURE_DETECTOR;
     }
 
     @Test
@@ -97,7 +98,7 @@ class SystemdIT {
         if (number == 1) {
             machine.run("spg99 config check /etc/spg99/node.conf");
             String report = machine.start("sudo -u spg99 spg99 doctor --config /etc/spg99/node.conf")
-                    .end(Limits.HANG)
+                    .end(WaitLimits.HANG)
                     .output();
             assertTrue(report.contains("work in the bucket spg99") && !report.contains("logback"), report);
         }
@@ -108,12 +109,12 @@ class SystemdIT {
     }
 
     private static void reinstallAtOnce(List<Machine> machines) throws IOException {
-        List<Command> running = new ArrayList<>();
+        List<LabCommand> running = new ArrayList<>();
         for (Machine machine : machines) {
             running.add(machine.start(INSTALL + " --reinstall"));
         }
-        for (Command command : running) {
-            command.output(Limits.HANG.multipliedBy(2));
+        for (LabCommand command : running) {
+            command.output(WaitLimits.HANG.multipliedBy(2));
         }
     }
 

@@ -1,8 +1,8 @@
 package io.spg99.tests.ledger;
 
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Seed;
-import io.spg99.tests.Limits;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.WaitLimits;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -145,7 +145,7 @@ public final class Ledger implements AutoCloseable {
     public void awaitProgress(int count) throws InterruptedException {
         Progress wanted = new Progress(history.acknowledged() + (long) count);
         progress = wanted;
-        if (history.acknowledged() < wanted.goal && !wanted.reached.await(Limits.HANG_SECONDS, TimeUnit.SECONDS)) {
+        if (history.acknowledged() < wanted.goal && !wanted.reached.await(WaitLimits.HANG_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("no progress: acknowledged=" + history.acknowledged() + " goal=" + wanted.goal
                     + " failures=" + failures);
         }
@@ -155,7 +155,7 @@ public final class Ledger implements AutoCloseable {
     public void stop() throws InterruptedException {
         running = false;
         for (Thread thread : threads) {
-            if (!thread.join(Limits.HANG)) {
+            if (!thread.join(WaitLimits.HANG)) {
                 throw new AssertionError("a client hangs: " + thread.getName());
             }
         }
@@ -173,7 +173,7 @@ public final class Ledger implements AutoCloseable {
 
     /** Fails unless another database holds exactly what this one held at some moment between two marks. */
     public void verify(String copyUrl, long fromMark, long toMark) throws SQLException {
-        List<Transfer> rows = new ArrayList<>();
+        List<LedgerTransfer> rows = new ArrayList<>();
         Map<Integer, Long> balances = new HashMap<>();
         try (Connection connection = DriverManager.getConnection(copyUrl, login);
                 Statement statement = connection.createStatement()) {
@@ -182,7 +182,8 @@ public final class Ledger implements AutoCloseable {
             connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             try (ResultSet row = statement.executeQuery("SELECT * FROM ledger")) {
                 while (row.next()) {
-                    rows.add(new Transfer(row.getInt(1), row.getInt(2), row.getInt(3), row.getInt(4), row.getLong(5)));
+                    rows.add(new LedgerTransfer(
+                            row.getInt(1), row.getInt(2), row.getInt(3), row.getInt(4), row.getLong(5)));
                 }
             }
             try (ResultSet row = statement.executeQuery("SELECT * FROM account")) {
@@ -269,13 +270,13 @@ public final class Ledger implements AutoCloseable {
             }
         }
 
-        private Transfer next() {
+        private LedgerTransfer next() {
             int from = random.nextInt(ACCOUNTS);
             int to = (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
-            return new Transfer(client, asked + 1, from, to, random.nextInt(1, 100));
+            return new LedgerTransfer(client, asked + 1, from, to, random.nextInt(1, 100));
         }
 
-        private void transfer(PreparedStatement statement, Transfer transfer) throws SQLException {
+        private void transfer(PreparedStatement statement, LedgerTransfer transfer) throws SQLException {
             int parameter = 0;
             statement.setInt(++parameter, transfer.from());
             statement.setInt(++parameter, transfer.to());

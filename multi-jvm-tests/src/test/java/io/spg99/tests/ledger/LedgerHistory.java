@@ -28,27 +28,27 @@ final class LedgerHistory {
      * @param asked the {@link #tick} before the request
      * @param answered the tick after the answer; the highest possible without one
      */
-    private record Known(Transfer transfer, Outcome outcome, long asked, long answered) {}
+    private record Known(LedgerTransfer transfer, Outcome outcome, long asked, long answered) {}
 
     private final AtomicLong ticks = new AtomicLong();
 
     private final Map<String, Known> transfers = new ConcurrentHashMap<>();
     private final AtomicInteger acknowledged = new AtomicInteger();
 
-    void asked(Transfer transfer) {
+    void asked(LedgerTransfer transfer) {
         transfers.put(transfer.id(), new Known(transfer, Outcome.UNKNOWN, tick(), Long.MAX_VALUE));
     }
 
-    void acknowledged(Transfer transfer) {
+    void acknowledged(LedgerTransfer transfer) {
         answered(transfer, Outcome.ACKNOWLEDGED);
         acknowledged.incrementAndGet();
     }
 
-    void refused(Transfer transfer) {
+    void refused(LedgerTransfer transfer) {
         answered(transfer, Outcome.REFUSED);
     }
 
-    private void answered(Transfer transfer, Outcome outcome) {
+    private void answered(LedgerTransfer transfer, Outcome outcome) {
         transfers.compute(
                 transfer.id(), (id, known) -> new Known(transfer, outcome, known == null ? 0 : known.asked(), tick()));
     }
@@ -70,17 +70,18 @@ final class LedgerHistory {
      * @param opening  what every account began with
      * @return what must not be; empty if all is well
      */
-    List<String> anomalies(Collection<Transfer> rows, Map<Integer, Long> balances, long opening) {
+    List<String> anomalies(Collection<LedgerTransfer> rows, Map<Integer, Long> balances, long opening) {
         return anomalies(rows, balances, opening, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
     /** The same for a copy of the database at some moment between two {@linkplain #tick ticks}. */
-    List<String> anomalies(Collection<Transfer> rows, Map<Integer, Long> balances, long opening, long from, long to) {
+    List<String> anomalies(
+            Collection<LedgerTransfer> rows, Map<Integer, Long> balances, long opening, long from, long to) {
         List<String> anomalies = new ArrayList<>();
         Set<String> found = new HashSet<>();
         // The rows are a prefix of the commits: what was acknowledged before one of them was asked for is there too.
         long complete = from;
-        for (Transfer row : rows) {
+        for (LedgerTransfer row : rows) {
             Known known = transfers.get(row.id());
             if (!found.add(row.id())) {
                 anomalies.add("duplicated: " + row);
@@ -109,10 +110,10 @@ final class LedgerHistory {
 
     /** Each account holds what the rows say, hence nothing is made or lost: a transaction happens whole or not at all. */
     private static void checkBalances(
-            Collection<Transfer> rows, Map<Integer, Long> balances, long opening, List<String> anomalies) {
+            Collection<LedgerTransfer> rows, Map<Integer, Long> balances, long opening, List<String> anomalies) {
         Map<Integer, Long> expected = new HashMap<>();
         balances.keySet().forEach(account -> expected.put(account, opening));
-        for (Transfer row : rows) {
+        for (LedgerTransfer row : rows) {
             expected.merge(row.from(), -row.amount(), Long::sum);
             expected.merge(row.to(), row.amount(), Long::sum);
         }

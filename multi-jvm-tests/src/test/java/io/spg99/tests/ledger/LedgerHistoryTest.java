@@ -15,19 +15,19 @@ class LedgerHistoryTest {
 
     private static final long OPENING = 100;
 
-    private static final Transfer ACKNOWLEDGED = new Transfer(1, 1, 0, 1, 5);
-    private static final Transfer LAST_ACKNOWLEDGED = new Transfer(1, 2, 1, 2, 7);
-    private static final Transfer UNKNOWN_AND_DONE = new Transfer(2, 1, 2, 0, 1);
-    private static final Transfer UNKNOWN_AND_NOT_DONE = new Transfer(2, 2, 2, 0, 2);
-    private static final Transfer REFUSED = new Transfer(3, 1, 1, 0, 3);
+    private static final LedgerTransfer ACKNOWLEDGED = new LedgerTransfer(1, 1, 0, 1, 5);
+    private static final LedgerTransfer LAST_ACKNOWLEDGED = new LedgerTransfer(1, 2, 1, 2, 7);
+    private static final LedgerTransfer UNKNOWN_AND_DONE = new LedgerTransfer(2, 1, 2, 0, 1);
+    private static final LedgerTransfer UNKNOWN_AND_NOT_DONE = new LedgerTransfer(2, 2, 2, 0, 2);
+    private static final LedgerTransfer REFUSED = new LedgerTransfer(3, 1, 1, 0, 3);
 
     private final LedgerHistory history = new LedgerHistory();
-    private final List<Transfer> rows = new ArrayList<>();
+    private final List<LedgerTransfer> rows = new ArrayList<>();
     private final Map<Integer, Long> balances = new HashMap<>(Map.of(0, 96L, 1, 98L, 2, 106L));
 
     @BeforeEach
     void aGoodRun() {
-        for (Transfer transfer :
+        for (LedgerTransfer transfer :
                 List.of(ACKNOWLEDGED, LAST_ACKNOWLEDGED, UNKNOWN_AND_DONE, UNKNOWN_AND_NOT_DONE, REFUSED)) {
             history.asked(transfer);
         }
@@ -42,13 +42,13 @@ class LedgerHistoryTest {
     }
 
     /** With the balances that belong to it, so that nothing else is found. */
-    private void add(Transfer row) {
+    private void add(LedgerTransfer row) {
         rows.add(row);
         balances.merge(row.from(), -row.amount(), Long::sum);
         balances.merge(row.to(), row.amount(), Long::sum);
     }
 
-    private void remove(Transfer row) {
+    private void remove(LedgerTransfer row) {
         rows.remove(row);
         balances.merge(row.from(), row.amount(), Long::sum);
         balances.merge(row.to(), -row.amount(), Long::sum);
@@ -94,14 +94,14 @@ class LedgerHistoryTest {
 
     @Test
     void givenATransactionOfNobody_thenItIsFound() {
-        add(new Transfer(9, 1, 0, 1, 1));
+        add(new LedgerTransfer(9, 1, 0, 1, 1));
         assertFound("nobody asked for it");
     }
 
     @Test
     void givenAnAlteredTransaction_thenItIsFound() {
         remove(ACKNOWLEDGED);
-        add(new Transfer(1, 1, 0, 1, 6));
+        add(new LedgerTransfer(1, 1, 0, 1, 6));
         assertFound("altered");
     }
 

@@ -3,10 +3,10 @@ package io.spg99.tests.ledger;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.thread.Blocking;
-import io.spg99.tests.Limits;
-import io.spg99.tests.process.Program;
+import io.spg99.base.thread.Blocking;
+import io.spg99.harness.process.Program;
+import io.spg99.postgres.Programs;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -55,12 +55,12 @@ public final class PgbenchLedger {
         }
         Map<String, String> environment = new HashMap<>(server);
         environment.put("PATH", System.getenv().getOrDefault("PATH", "/usr/bin:/bin"));
-        Programs.run(List.of("pgbench", "--initialize", "--quiet"), environment, "", Limits.HANG);
+        Programs.run(List.of("pgbench", "--initialize", "--quiet"), environment, "", WaitLimits.HANG);
         List<String> command = List.of(
                 "pgbench", "--no-vacuum", "--client=" + CLIENTS, "--rate=" + A_SECOND, "--time=" + length.toSeconds());
         return Optional.of(new PgbenchLedger(Blocking.run(
                 task -> Thread.ofVirtual().start(task),
-                () -> Programs.run(command, environment, "", length.plus(Limits.HANG)))));
+                () -> Programs.run(command, environment, "", length.plus(WaitLimits.HANG)))));
     }
 
     /** Waits for its end. */

@@ -1,7 +1,7 @@
 package io.spg99.storage.agent;
 
-import io.spg99.storage.socket.SocketSecret;
-import io.spg99.storage.socket.UnixSocketFactory;
+import io.spg99.base.socket.SocketSecret;
+import io.spg99.base.socket.UnixSocketFactory;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.spg99.storage.agent;
 
-import io.spg99.storage.file.ClassPathText;
+import io.spg99.base.file.ClassPathText;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

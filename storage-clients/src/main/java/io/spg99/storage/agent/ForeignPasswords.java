@@ -27,7 +27,7 @@ public final class ForeignPasswords {
     public static void remove(Path socket, String database) throws SQLException {
         // Only a prepared transaction can hold a lock before the first client.
         try (Connection agent = AgentSession.open(socket, database, "-c lock_timeout=2s", AgentSession.WORK_LIMIT)) {
-            Statements.execute(agent, REMOVE);
+            AgentStatements.execute(agent, REMOVE);
         }
     }
 

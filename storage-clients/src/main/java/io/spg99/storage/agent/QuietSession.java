@@ -2,8 +2,8 @@ package io.spg99.storage.agent;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.spg99.storage.socket.ChannelLimit;
-import io.spg99.storage.socket.SocketSecret;
+import io.spg99.base.socket.ChannelLimit;
+import io.spg99.base.socket.SocketSecret;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -36,7 +36,7 @@ public record RoleLogin(String role, String verifier, Optional<Long> validUntil)
 
     /** Blocks. */
     public static boolean hasMarks(Connection agent) throws SQLException {
-        return !Statements.column(agent, "SELECT 1 WHERE to_regclass('" + MARKS + "') IS NOT NULL")
+        return !AgentStatements.column(agent, "SELECT 1 WHERE to_regclass('" + MARKS + "') IS NOT NULL")
                 .isEmpty();
     }
 

@@ -1,6 +1,6 @@
 package io.spg99.storage.agent;
 
-import io.spg99.storage.postgres.ProcessTree;
+import io.spg99.postgres.ProcessTree;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -26,7 +26,7 @@ public final class StoppedBackends {
     /** Lets the agent's stopped backends continue. Blocks. If it fails, the next failure of a step calls it again. */
     public static void resume(Path socket) {
         try (Connection agent = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
-            for (String pid : Statements.column(agent, OWN)) {
+            for (String pid : AgentStatements.column(agent, OWN)) {
                 if (ProcessTree.continueIfStopped(Long.parseLong(pid))) {
                     LOG.info("a backend of the agent was stopped, and got SIGCONT: pid={}", pid);
                 }

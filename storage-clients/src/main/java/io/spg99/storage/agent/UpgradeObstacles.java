@@ -1,6 +1,6 @@
 package io.spg99.storage.agent;
 
-import io.spg99.storage.file.ClassPathText;
+import io.spg99.base.file.ClassPathText;
 
 /** Finds the objects of a database that keep it from a major upgrade. */
 public final class UpgradeObstacles {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The content of a whole object. It holds one segment, and a buffer of a few more. */
 final class DecryptingStream extends InputStream {
 
-    private static final int BUFFER = 8 * Segments.STORED;
+    private static final int BUFFER = 8 * EncryptedSegments.STORED;
 
     private final InputStream stored;
     private final Decryption decryption;
@@ -54,10 +54,10 @@ final class DecryptingStream extends InputStream {
         }
         if (position == plain.length && !hasLastSegment) {
             try {
-                byte[] segment = stored.readNBytes(Segments.STORED);
+                byte[] segment = stored.readNBytes(EncryptedSegments.STORED);
                 plain = decryption.segment(nextSegment++, segment);
                 position = 0;
-                hasLastSegment = segment.length < Segments.STORED;
+                hasLastSegment = segment.length < EncryptedSegments.STORED;
             } catch (IOException e) {
                 failure = e;
                 throw e;

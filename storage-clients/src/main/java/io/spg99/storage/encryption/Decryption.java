@@ -30,7 +30,7 @@ final class Decryption {
 
     /** @param stored is empty for a last segment that is missing */
     byte[] segment(long number, byte[] stored) throws IOException {
-        byte[] associatedData = Segments.associatedData(object, number);
+        byte[] associatedData = EncryptedSegments.associatedData(object, number);
         Optional<byte[]> plain = keys.decrypt(stored, associatedData);
         if (plain.isEmpty() && !hasChecked) {
             // The marker of a key is older than its objects, so one check is enough to rule out a missing key.
@@ -50,9 +50,10 @@ final class Decryption {
 
     private byte[] damaged(long number, byte[] stored) throws IOException {
         if (strict) {
-            throw new IOException("the object is damaged: key=" + object + " offset=" + number * Segments.PLAIN);
+            throw new IOException(
+                    "the object is damaged: key=" + object + " offset=" + number * EncryptedSegments.PLAIN);
         }
-        byte[] noise = new byte[Math.max(1, stored.length - Segments.OVERHEAD)];
+        byte[] noise = new byte[Math.max(1, stored.length - EncryptedSegments.OVERHEAD)];
         ThreadLocalRandom.current().nextBytes(noise);
         return noise;
     }

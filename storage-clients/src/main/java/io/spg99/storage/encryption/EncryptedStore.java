@@ -1,10 +1,10 @@
 package io.spg99.storage.encryption;
 
+import io.spg99.base.thread.Parallel;
 import io.spg99.storage.object.ListedObject;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.S3ObjectStore;
-import io.spg99.storage.thread.Parallel;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Encrypts the contents of another store's objects as {@link Segments}. Callers see plain bytes, offsets and lengths,
+ * Encrypts the contents of another store's objects as {@link EncryptedSegments}. Callers see plain bytes, offsets and lengths,
  * and no {@link KeyMarkers}. A read of a range stays one request.
  *
  * <p>It does not extend {@code ForwardingObjectStore}, which would pass the content of a new method on unencrypted.
@@ -33,7 +33,7 @@ public final class EncryptedStore implements CheckedStore {
     private static final int FILE_BUFFER = 1 << 16;
 
     /** One array holds the segments of a range. */
-    private static final int MOST_SEGMENTS = Integer.MAX_VALUE / Segments.STORED;
+    private static final int MOST_SEGMENTS = Integer.MAX_VALUE / EncryptedSegments.STORED;
 
     /** After this many calls with full segments, the JVM has compiled the cipher with the CPU's instructions for AES. */
     private static final int WARM_UP_SEGMENTS = 20_000;
@@ -60,10 +60,10 @@ public final class EncryptedStore implements CheckedStore {
     /** Blocks for up to two seconds. Without it, the first wakes of a JVM would each take about 100 ms longer. */
     public static void warmUp() {
         BucketKeys keys = BucketKeys.generate();
-        byte[] plain = new byte[Segments.PLAIN];
+        byte[] plain = new byte[EncryptedSegments.PLAIN];
         long began = System.nanoTime();
         for (int i = 0; i < WARM_UP_SEGMENTS && System.nanoTime() - began < WARM_UP_LIMIT.toNanos(); i++) {
-            byte[] associatedData = Segments.associatedData("warm-up", i);
+            byte[] associatedData = EncryptedSegments.associatedData("warm-up", i);
             plain = keys.decrypt(keys.encrypt(plain, associatedData), associatedData)
                     .orElseThrow();
         }
@@ -98,8 +98,8 @@ public final class EncryptedStore implements CheckedStore {
     @Override
     public boolean putIfAbsent(String key, byte[] content) throws IOException {
         ByteArrayOutputStream stored =
-                new ByteArrayOutputStream(Math.toIntExact(Segments.storedLength(content.length)));
-        Segments.encrypt(markers.keysForWriting(), key, new ByteArrayInputStream(content), stored);
+                new ByteArrayOutputStream(Math.toIntExact(EncryptedSegments.storedLength(content.length)));
+        EncryptedSegments.encrypt(markers.keysForWriting(), key, new ByteArrayInputStream(content), stored);
         return next.putIfAbsent(key, stored.toByteArray());
     }
 
@@ -124,7 +124,7 @@ public final class EncryptedStore implements CheckedStore {
         try {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(content), FILE_BUFFER);
                     OutputStream out = new BufferedOutputStream(Files.newOutputStream(file), FILE_BUFFER)) {
-                Segments.encrypt(keys, key, in, out);
+                EncryptedSegments.encrypt(keys, key, in, out);
             }
             return upload.apply(file);
         } finally {
@@ -164,22 +164,23 @@ public final class EncryptedStore implements CheckedStore {
             return checked().readAtMost(range);
         }
         Decryption decryption = new Decryption(markers, range.key(), false);
-        long first = range.offset() / Segments.PLAIN;
-        int wanted = (int) Math.min(MOST_SEGMENTS, Math.ceilDiv(range.end(), Segments.PLAIN) - first);
-        byte[] stored = next.readAtMost(
-                new ObjectRange(range.key(), Math.multiplyExact(first, Segments.STORED), wanted * Segments.STORED));
+        long first = range.offset() / EncryptedSegments.PLAIN;
+        int wanted = (int) Math.min(MOST_SEGMENTS, Math.ceilDiv(range.end(), EncryptedSegments.PLAIN) - first);
+        byte[] stored = next.readAtMost(new ObjectRange(
+                range.key(), Math.multiplyExact(first, EncryptedSegments.STORED), wanted * EncryptedSegments.STORED));
         if (stored.length == 0 && first > 0) {
             return stored;
         }
         // Fewer bytes than wanted include the last segment, or should.
-        int segments = Math.min(wanted, stored.length / Segments.STORED + 1);
-        byte[] result = new byte[Math.min(range.length(), segments * Segments.PLAIN)];
-        int skipped = (int) (range.offset() % Segments.PLAIN);
+        int segments = Math.min(wanted, stored.length / EncryptedSegments.STORED + 1);
+        byte[] result = new byte[Math.min(range.length(), segments * EncryptedSegments.PLAIN)];
+        int skipped = (int) (range.offset() % EncryptedSegments.PLAIN);
         int length = 0;
         for (int i = 0; i < segments; i++) {
-            int begin = i * Segments.STORED;
+            int begin = i * EncryptedSegments.STORED;
             byte[] plain = decryption.segment(
-                    first + i, Arrays.copyOfRange(stored, begin, Math.min(stored.length, begin + Segments.STORED)));
+                    first + i,
+                    Arrays.copyOfRange(stored, begin, Math.min(stored.length, begin + EncryptedSegments.STORED)));
             int from = i == 0 ? Math.min(skipped, plain.length) : 0;
             int count = Math.min(plain.length - from, result.length - length);
             System.arraycopy(plain, from, result, length, count);
@@ -234,8 +235,8 @@ public final class EncryptedStore implements CheckedStore {
     public List<ListedObject> describe(String prefix) throws IOException {
         return checked().describe(prefix).stream()
                 .filter(object -> !object.key().startsWith(KeyMarkers.PREFIX))
-                .map(object ->
-                        new ListedObject(object.key(), Segments.plainLength(object.bytes()), object.modifiedAt()))
+                .map(object -> new ListedObject(
+                        object.key(), EncryptedSegments.plainLength(object.bytes()), object.modifiedAt()))
                 .toList();
     }
 

@@ -167,7 +167,7 @@ final class KeyMarkers {
                 Optional<byte[]> first = firstSegment(object.key());
                 hasObjects |= first.isPresent();
                 Optional<String> key = first.filter(
-                                segment -> keys.decrypt(segment, Segments.associatedData(object.key(), 0))
+                                segment -> keys.decrypt(segment, EncryptedSegments.associatedData(object.key(), 0))
                                         .isPresent())
                         .map(keys::keyOf);
                 if (key.isPresent()) {
@@ -189,7 +189,7 @@ final class KeyMarkers {
 
     private Optional<byte[]> firstSegment(String key) throws IOException {
         try {
-            return Optional.of(store.readAtMost(new ObjectRange(key, 0, Segments.STORED)));
+            return Optional.of(store.readAtMost(new ObjectRange(key, 0, EncryptedSegments.STORED)));
         } catch (FileNotFoundException e) {
             return Optional.empty();
         }

@@ -1,6 +1,6 @@
 package io.spg99.storage.history;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.stream.Collectors;

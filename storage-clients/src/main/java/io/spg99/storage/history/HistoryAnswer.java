@@ -1,15 +1,15 @@
 package io.spg99.storage.history;
 
+import io.spg99.base.message.MessageBounds;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.integrity.IntegrityReport;
-import io.spg99.storage.message.MessageBounds;
-import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The answer to a {@link HistoryCommand}. */
+/** The answer to a {@link HistoryServiceCommand}. */
 public sealed interface HistoryAnswer extends StorageMessage {
 
     /** The work goes on. The same request waits for it again. */

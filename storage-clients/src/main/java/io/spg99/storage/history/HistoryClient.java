@@ -1,15 +1,15 @@
 package io.spg99.storage.history;
 
 import io.spg99.base.actor.WireNames;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.MessageTooLargeException;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
-import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +35,8 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class HistoryClient implements TimelineHistories {
 
-    public static final ServiceKey<HistoryCommand> KEY = WireNames.serviceKey(HistoryCommand.class, "spg99-history");
+    public static final ServiceKey<HistoryServiceCommand> KEY =
+            WireNames.serviceKey(HistoryServiceCommand.class, "spg99-history");
 
     /** A service answers within this time, if only with {@link HistoryAnswer.Working}. */
     public static final Duration ANSWER_TIME = Duration.ofSeconds(2);
@@ -49,7 +50,7 @@ public final class HistoryClient implements TimelineHistories {
     private final PageserverDirectory pageservers;
     private final Scheduler scheduler;
 
-    private volatile List<ActorRef<HistoryCommand>> reachable = List.of();
+    private volatile List<ActorRef<HistoryServiceCommand>> reachable = List.of();
 
     public HistoryClient(PageserverDirectory pageservers, Scheduler scheduler) {
         this.pageservers = pageservers;
@@ -78,7 +79,7 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                 base.timeline(),
                 HistoryAnswer.Archived.class,
-                replyTo -> new HistoryCommand.Archive(base, history, end, sources, replyTo));
+                replyTo -> new HistoryServiceCommand.Archive(base, history, end, sources, replyTo));
     }
 
     @Override
@@ -86,7 +87,7 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                         request.source().timeline(),
                         HistoryAnswer.OfSeal.class,
-                        replyTo -> new HistoryCommand.Seal(request, replyTo))
+                        replyTo -> new HistoryServiceCommand.Seal(request, replyTo))
                 .exceptionallyCompose(failure -> MessageTooLargeException.in(failure)
                         .map(tooLarge -> CompletableFuture.<HistoryAnswer.OfSeal>completedStage(
                                 new HistoryAnswer.SealRefused(tooLarge.getMessage())))
@@ -98,7 +99,7 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                         base.timeline(),
                         HistoryAnswer.Collected.class,
-                        replyTo -> new HistoryCommand.Collect(base, keepFrom, replyTo))
+                        replyTo -> new HistoryServiceCommand.Collect(base, keepFrom, replyTo))
                 .thenApply(HistoryAnswer.Collected::retained);
     }
 
@@ -108,7 +109,8 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                 base.timeline(),
                 HistoryAnswer.Listed.class,
-                replyTo -> new HistoryCommand.ListCommits(base, since, before, limit, Optional.empty(), replyTo));
+                replyTo ->
+                        new HistoryServiceCommand.ListCommits(base, since, before, limit, Optional.empty(), replyTo));
     }
 
     @Override
@@ -116,7 +118,7 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                         base.timeline(),
                         HistoryAnswer.Listed.class,
-                        replyTo -> new HistoryCommand.ListCommits(
+                        replyTo -> new HistoryServiceCommand.ListCommits(
                                 base, time, Optional.empty(), 0, Optional.of(time), replyTo))
                 .thenApply(listed -> listed.cuts()
                         .filter(cuts -> !cuts.isEmpty())
@@ -140,26 +142,26 @@ public final class HistoryClient implements TimelineHistories {
         return ask(
                         timeline,
                         HistoryAnswer.Inspected.class,
-                        replyTo -> new HistoryCommand.Inspect(inspection, replyTo),
+                        replyTo -> new HistoryServiceCommand.Inspect(inspection, replyTo),
                         isWanted)
                 .thenApply(HistoryAnswer.Inspected::report);
     }
 
     private <T> CompletionStage<T> ask(
-            TimelineId timeline, Class<T> expected, Function<ActorRef<HistoryAnswer>, HistoryCommand> command) {
+            TimelineId timeline, Class<T> expected, Function<ActorRef<HistoryAnswer>, HistoryServiceCommand> command) {
         return ask(timeline, expected, command, HistoryClient::alwaysWanted);
     }
 
     private <T> CompletionStage<T> ask(
             TimelineId timeline,
             Class<T> expected,
-            Function<ActorRef<HistoryAnswer>, HistoryCommand> command,
+            Function<ActorRef<HistoryAnswer>, HistoryServiceCommand> command,
             Supplier<CompletionStage<Boolean>> isWanted) {
-        Optional<ActorRef<HistoryCommand>> service = serviceOf(timeline);
+        Optional<ActorRef<HistoryServiceCommand>> service = serviceOf(timeline);
         if (service.isEmpty()) {
             return CompletableFuture.failedStage(new IOException("no Pageserver of this version can be reached"));
         }
-        return AskPattern.<HistoryCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
+        return AskPattern.<HistoryServiceCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(
                         MessageTooLargeException.in(failure).isPresent() ? failure : new IOException(SILENT)))
                 .thenCompose(answer -> {
@@ -178,8 +180,8 @@ public final class HistoryClient implements TimelineHistories {
     }
 
     /** Any service can do the work, if the timeline's own Pageserver has none. */
-    private Optional<ActorRef<HistoryCommand>> serviceOf(TimelineId timeline) {
-        List<ActorRef<HistoryCommand>> services = reachable;
+    private Optional<ActorRef<HistoryServiceCommand>> serviceOf(TimelineId timeline) {
+        List<ActorRef<HistoryServiceCommand>> services = reachable;
         Optional<Address> node =
                 pageservers.of(timeline).map(pageserver -> pageserver.path().address());
         return services.stream()

@@ -1,10 +1,10 @@
 package io.spg99.storage.history;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;

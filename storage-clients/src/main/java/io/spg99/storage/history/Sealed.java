@@ -1,8 +1,8 @@
 package io.spg99.storage.history;
 
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

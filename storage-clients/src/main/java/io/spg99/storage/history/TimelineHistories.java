@@ -1,9 +1,9 @@
 package io.spg99.storage.history;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Port: the history services of the cluster. No method blocks. A stage fails if a later call may succeed; see
- * {@link HistoryCommand} for the arguments.
+ * {@link HistoryServiceCommand} for the arguments.
  */
 public interface TimelineHistories {
 

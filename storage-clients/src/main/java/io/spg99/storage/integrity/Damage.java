@@ -1,7 +1,7 @@
 package io.spg99.storage.integrity;
 
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.spg99.storage.message.MessageBounds;
+import io.spg99.base.message.MessageBounds;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

@@ -1,8 +1,8 @@
 package io.spg99.storage.integrity;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 
 /**
  * A timeline, and what the journal says that object storage has of it.

@@ -1,6 +1,6 @@
 package io.spg99.storage.object;
 
-import io.spg99.storage.tls.IdentityKeys;
+import io.spg99.base.tls.IdentityKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

@@ -1,6 +1,6 @@
 package io.spg99.storage.object;
 
-import io.spg99.storage.thread.Parallel;
+import io.spg99.base.thread.Parallel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.UUID;

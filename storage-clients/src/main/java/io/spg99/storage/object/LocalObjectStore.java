@@ -1,7 +1,7 @@
 package io.spg99.storage.object;
 
 import io.spg99.base.file.DurableFiles;
-import io.spg99.storage.file.FileTree;
+import io.spg99.base.file.FileTree;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.spg99.storage.object;
 
-import io.spg99.storage.thread.Parallel;
+import io.spg99.base.thread.Parallel;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -190,7 +190,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private final class CheckRequests implements ConditionalWriteCheck.Requests {
         @Override
         public boolean put(String key) throws IOException {
-            return S3ObjectStore.this.put(name(key), Upload.of(new byte[0]), this::hurry);
+            return S3ObjectStore.this.put(name(key), UploadBody.of(new byte[0]), this::hurry);
         }
 
         @Override
@@ -199,7 +199,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             return putUnlessThere(
                     name,
                     metadata -> putParts(
-                            name, metadata, upload -> List.of(putPart(name, upload, 1, Upload.of(new byte[1])))));
+                            name, metadata, upload -> List.of(putPart(name, upload, 1, UploadBody.of(new byte[1])))));
         }
 
         @Override
@@ -258,13 +258,13 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 return putUnlessThere(
                         name, metadata -> putParts(name, metadata, upload -> putParts(name, upload, file)));
             }
-            return put(name, Upload.of(file, 0, file.length()));
+            return put(name, UploadBody.of(file, 0, file.length()));
         }
     }
 
     @Override
     public boolean putIfAbsent(String key, byte[] content) throws IOException {
-        return conditions.guard(() -> put(name(key), Upload.of(content)));
+        return conditions.guard(() -> put(name(key), UploadBody.of(content)));
     }
 
     /** One request can store 5 GB, and a layer has 256 MB at most. */
@@ -272,7 +272,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     public void replace(String key, Path content) throws IOException {
         String name = name(key);
         try (RandomAccessFile file = new RandomAccessFile(content.toFile(), "r")) {
-            Upload upload = Upload.of(file, 0, file.length());
+            UploadBody upload = UploadBody.of(file, 0, file.length());
             sender.putObject(
                     request -> newObject(request, name)
                             .contentMD5(upload.md5())
@@ -283,11 +283,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    private boolean put(String name, Upload content) throws IOException {
+    private boolean put(String name, UploadBody content) throws IOException {
         return put(name, content, override -> limit(override, content.length()));
     }
 
-    private boolean put(String name, Upload content, Consumer<AwsRequestOverrideConfiguration.Builder> timeLimits)
+    private boolean put(String name, UploadBody content, Consumer<AwsRequestOverrideConfiguration.Builder> timeLimits)
             throws IOException {
         return putUnlessThere(
                 name,
@@ -396,11 +396,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .toList();
         return Parallel.map(numbers, PARALLEL_PARTS, number -> {
             long offset = (number - 1) * size;
-            return putPart(name, upload, number, Upload.of(file, offset, Math.min(size, length - offset)));
+            return putPart(name, upload, number, UploadBody.of(file, offset, Math.min(size, length - offset)));
         });
     }
 
-    private CompletedPart putPart(String name, String upload, int number, Upload part) {
+    private CompletedPart putPart(String name, String upload, int number, UploadBody part) {
         String tag = sender.uploadPart(
                         request -> request.bucket(bucket)
                                 .key(name)

@@ -1,6 +1,6 @@
 package io.spg99.storage.object;
 
-import io.spg99.storage.thread.Delay;
+import io.spg99.base.thread.Delay;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketTimeoutException;

@@ -1,11 +1,11 @@
 package io.spg99.storage.pageserver;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;

@@ -1,6 +1,6 @@
 package io.spg99.storage.pageserver;
 
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.postgres.wal.TimelineId;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;

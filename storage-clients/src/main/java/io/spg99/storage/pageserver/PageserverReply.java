@@ -1,8 +1,8 @@
 package io.spg99.storage.pageserver;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.StorageMessage;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.util.Optional;
 
 /** What a Pageserver answers; see {@link PageserverCommand}. */

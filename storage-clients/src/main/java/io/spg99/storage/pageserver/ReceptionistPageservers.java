@@ -1,7 +1,7 @@
 package io.spg99.storage.pageserver;
 
 import io.spg99.base.actor.WireNames;
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.postgres.wal.TimelineId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply.Position;
 import io.spg99.storage.safekeeper.SafekeeperReply.Promised;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,13 +1,13 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperDirectory;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

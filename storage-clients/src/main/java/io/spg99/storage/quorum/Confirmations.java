@@ -1,13 +1,13 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.base.thread.Delay;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperDirectory;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.thread.Delay;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

@@ -16,7 +16,7 @@ record CreatePhase(Proposer proposer, AcceptorRequests requests) {
     }
 
     void onCreated(Acceptor acceptor) {
-        if (proposer.phase() != Phase.CREATING) {
+        if (proposer.phase() != ProposerPhase.CREATING) {
             return;
         }
         acceptor.outcome().onAnswered();

@@ -12,7 +12,7 @@ record DeletePhase(Proposer proposer, AcceptorRequests requests) {
     }
 
     void onDeleted(Acceptor acceptor) {
-        if (proposer.phase() != Phase.DELETING) {
+        if (proposer.phase() != ProposerPhase.DELETING) {
             return;
         }
         acceptor.outcome().onAnswered();

@@ -23,14 +23,14 @@ final class EstablishPhase {
     }
 
     void begin(QuorumDecision chosen) {
-        proposer.move(Phase.ESTABLISHING);
+        proposer.move(ProposerPhase.ESTABLISHING);
         proposer.polls.resetBackoff();
         for (Link link : requests.links()) {
             if (link.acceptor().hasPromised() && !canWait(link.acceptor(), chosen)) {
                 ask(link);
             }
         }
-        proposer.timers.startSingleTimer(Tick.RETRY, proposer.settings.firstRetry());
+        proposer.timers.startSingleTimer(ProposerTimer.RETRY, proposer.settings.firstRetry());
     }
 
     /** The acceptor drops any WAL that only it has. That WAL was never acknowledged, and the choice is made. */
@@ -97,7 +97,7 @@ final class EstablishPhase {
     private void onPrepared(QuorumDecision chosen) {
         proposer.setQuorumPosition(chosen.end());
         acceptors.seats(Acceptor::isEstablished).forEach(seat -> requests.ifReachable(seat, requests::quorumPosition));
-        proposer.move(Phase.PREPARED);
+        proposer.move(ProposerPhase.PREPARED);
         if (proposer.isRefilling()) {
             finishRefill();
         } else {
@@ -105,7 +105,7 @@ final class EstablishPhase {
             List<WalSource> complete = acceptors.sources(
                     Acceptor::isEstablished, acceptor -> chosen.donors().contains(acceptor.source()));
             proposer.answer(new QuorumReply.Prepared(proposer.generation(), chosen.history(), chosen.end(), complete));
-            proposer.timers.cancel(Tick.DEADLINE);
+            proposer.timers.cancel(ProposerTimer.DEADLINE);
         }
         askLostAcceptors();
     }

@@ -1,12 +1,12 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.quorum.AcceptorRequests.Link;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply.Position;
 import io.spg99.storage.safekeeper.SafekeeperReply.Stranded;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ final class FollowPhase {
     private final AcceptorRequests requests;
     private final EstablishPhase establishing;
 
-    private final Surveys surveys;
+    private final AcceptorSurveys surveys;
 
     /** The owner knows that a quorum is stranded. */
     private boolean toldStranded;
@@ -34,7 +34,7 @@ final class FollowPhase {
         this.acceptors = proposer.acceptors;
         this.requests = requests;
         this.establishing = establishing;
-        this.surveys = new Surveys(proposer);
+        this.surveys = new AcceptorSurveys(proposer);
     }
 
     // ---- requests of the owner
@@ -48,7 +48,7 @@ final class FollowPhase {
                     .tell(new QuorumReply.Unavailable("generation " + follow.generation() + " is not prepared"));
             return;
         }
-        proposer.begin(Phase.FOLLOWING, follow.replyTo());
+        proposer.begin(ProposerPhase.FOLLOWING, follow.replyTo());
         proposer.setWriter(follow.writer());
         proposer.owner.setOwner(follow.owner());
         toldStranded = false;
@@ -60,15 +60,15 @@ final class FollowPhase {
                 .sorted(Comparator.comparing(link -> link.acceptor().seat()))
                 .limit(SafekeeperId.QUORUM)
                 .forEach(this::ask);
-        proposer.timers.startSingleTimer(Tick.RETRY, proposer.settings.firstRetry());
+        proposer.timers.startSingleTimer(ProposerTimer.RETRY, proposer.settings.firstRetry());
     }
 
     void onRelease(QuorumCommand.Release release) {
-        if (release.generation() != proposer.generation() || proposer.phase() != Phase.FOLLOWING) {
+        if (release.generation() != proposer.generation() || proposer.phase() != ProposerPhase.FOLLOWING) {
             return;
         }
         proposer.resetPreemptions();
-        proposer.begin(Phase.RELEASED, null);
+        proposer.begin(ProposerPhase.RELEASED, null);
         for (Link link : requests.links()) {
             requests.detach(link);
             requests.getPosition(link);
@@ -78,7 +78,9 @@ final class FollowPhase {
     void onHorizon(QuorumCommand.Horizon told) {
         proposer.raiseHorizon(told.horizon().segmentStart(proposer.base.segmentSize()));
         // Also without a writer, so that a sleeping database keeps no WAL that its newest snapshot covers.
-        if (proposer.isWatching() || proposer.phase() == Phase.RELEASED || proposer.phase() == Phase.PREPARED) {
+        if (proposer.isWatching()
+                || proposer.phase() == ProposerPhase.RELEASED
+                || proposer.phase() == ProposerPhase.PREPARED) {
             requests.links().forEach(requests::trim);
         }
     }
@@ -123,7 +125,7 @@ final class FollowPhase {
             proposer.setQuorumPosition(now);
             requests.establishedLinks().forEach(requests::quorumPosition);
         }
-        if (proposer.phase() == Phase.FOLLOWING) {
+        if (proposer.phase() == ProposerPhase.FOLLOWING) {
             proposer.owner.tellWaiting(generation, blockingCommits());
         } else {
             tellAdvanced(true);
@@ -134,7 +136,7 @@ final class FollowPhase {
         int generation = proposer.generation();
         proposer.log().info("timeline={} generation={} is followed by a quorum", proposer.timeline, generation);
         proposer.answer(new QuorumReply.Following(generation));
-        proposer.timers.cancel(Tick.DEADLINE);
+        proposer.timers.cancel(ProposerTimer.DEADLINE);
         if (chosen.end().isAfter(proposer.owner.toldEnd())) {
             proposer.owner.tellAdvanced(advanced(chosen.history(), chosen.end(), true));
         }
@@ -177,7 +179,7 @@ final class FollowPhase {
     /** One stranded acceptor catches up from a peer. With two, no commit could ever be acknowledged again. */
     void onStranded(Acceptor acceptor, Stranded at) {
         int generation = proposer.generation();
-        if (proposer.phase() != Phase.FOLLOWING || at.generation() != generation) {
+        if (proposer.phase() != ProposerPhase.FOLLOWING || at.generation() != generation) {
             return;
         }
         QuorumDecision chosen = proposer.decision();
@@ -246,7 +248,7 @@ final class FollowPhase {
     Map<SafekeeperId, Long> lags() {
         Map<SafekeeperId, Long> lags = new TreeMap<>();
         QuorumDecision chosen = proposer.decision();
-        if (proposer.phase() == Phase.FOLLOWING && chosen != null) {
+        if (proposer.phase() == ProposerPhase.FOLLOWING && chosen != null) {
             Lsn end = proposer.quorumPosition();
             for (SafekeeperId seat : SafekeeperId.ALL) {
                 lags.put(seat, end.minus(Lsn.min(end, acceptors.get(seat).flushedOr(chosen.end()))));

@@ -48,7 +48,7 @@ final class PromisePhase {
 
     /** @return whether the acceptors are to be asked at once */
     boolean onPrepare(QuorumCommand.Prepare prepare) {
-        proposer.begin(Phase.PROMISING, prepare.replyTo());
+        proposer.begin(ProposerPhase.PROMISING, prepare.replyTo());
         proposer.owner.setOwner(prepare.owner());
         proposer.setRefilling(false);
         if (prepare.first()) {
@@ -59,7 +59,7 @@ final class PromisePhase {
 
     /** @return whether the acceptors are to be asked at once */
     boolean onRefill(QuorumCommand.Refill refill) {
-        proposer.begin(Phase.PROMISING, refill.replyTo());
+        proposer.begin(ProposerPhase.PROMISING, refill.replyTo());
         proposer.owner.setOwner(null);
         proposer.setRefilling(true);
         return beginBallot(refill.generation());
@@ -72,7 +72,7 @@ final class PromisePhase {
         }
         proposer.beginBallot(generation);
         if (proposer.preemptions() > 1) {
-            proposer.timers.startSingleTimer(Tick.RETRY, backoff());
+            proposer.timers.startSingleTimer(ProposerTimer.RETRY, backoff());
             return false;
         }
         return true;
@@ -95,15 +95,15 @@ final class PromisePhase {
     // ---- replies
 
     void onPromised(Acceptor acceptor, Promised promise) {
-        Phase before = proposer.phase();
+        ProposerPhase before = proposer.phase();
         if (promise.generation() != proposer.generation()
-                || before == Phase.IDLE
-                || before == Phase.RELEASED
-                || before == Phase.DELETING) {
+                || before == ProposerPhase.IDLE
+                || before == ProposerPhase.RELEASED
+                || before == ProposerPhase.DELETING) {
             return;
         }
         promise.stores().forEach(proposer::learnStore);
-        if (proposer.phase() == Phase.IDLE) {
+        if (proposer.phase() == ProposerPhase.IDLE) {
             // The choice rested on the promise of a replaced store, so the ballot was abandoned.
             return;
         }
@@ -118,7 +118,7 @@ final class PromisePhase {
                 if (acceptors.all(Acceptor::hasPromised) || (mayDecide() && promisesAgree())) {
                     decide();
                 } else if (mayDecide()) {
-                    proposer.timers.startSingleTimer(Tick.DECIDE, proposer.settings.thirdWait());
+                    proposer.timers.startSingleTimer(ProposerTimer.DECIDE, proposer.settings.thirdWait());
                 }
             }
             case ESTABLISHING -> establishing.onLatePromise(acceptor);
@@ -132,7 +132,7 @@ final class PromisePhase {
         if (refused.generation() != generation) {
             return;
         }
-        boolean promising = proposer.phase() == Phase.PROMISING;
+        boolean promising = proposer.phase() == ProposerPhase.PROMISING;
         if (refused.taken() && promising && mayDecide()) {
             // A quorum has promised, and the third acceptor will not.
             decide();
@@ -148,7 +148,7 @@ final class PromisePhase {
 
     void onUnknownTimeline(Acceptor acceptor) {
         acceptor.outcome().setTrouble("does not know the timeline");
-        if (hasBallot() && proposer.phase() != Phase.RELEASED) {
+        if (hasBallot() && proposer.phase() != ProposerPhase.RELEASED) {
             onDiskLost(acceptor, "does not know the timeline");
         }
     }
@@ -177,7 +177,7 @@ final class PromisePhase {
     // ---- the choice
 
     void decideIfPossible() {
-        if (proposer.phase() == Phase.PROMISING && mayDecide()) {
+        if (proposer.phase() == ProposerPhase.PROMISING && mayDecide()) {
             decide();
         }
     }

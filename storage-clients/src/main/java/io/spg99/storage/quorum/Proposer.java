@@ -1,10 +1,10 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -24,11 +24,11 @@ final class Proposer {
     final TimerScheduler<QuorumCommand> timers;
     final Acceptors acceptors = new Acceptors();
     final OwnerEvents owner = new OwnerEvents();
-    final Polls polls;
+    final AcceptorPolls polls;
 
     private final Supplier<Logger> log;
 
-    private Phase phase = Phase.IDLE;
+    private ProposerPhase phase = ProposerPhase.IDLE;
 
     /** The sender of the request in progress; null once it was answered. */
     private @Nullable ActorRef<QuorumReply> asker;
@@ -60,7 +60,7 @@ final class Proposer {
         this.settings = settings;
         this.timers = timers;
         this.log = log;
-        this.polls = new Polls(settings, acceptors);
+        this.polls = new AcceptorPolls(settings, acceptors);
         this.horizon = base.start();
     }
 
@@ -71,7 +71,7 @@ final class Proposer {
     // ---- the request and its phase
 
     /** Begins a request. One that is still in progress is answered with Unavailable. */
-    void begin(Phase next, @Nullable ActorRef<QuorumReply> newAsker) {
+    void begin(ProposerPhase next, @Nullable ActorRef<QuorumReply> newAsker) {
         answer(new QuorumReply.Unavailable("replaced by another request"));
         owner.tellWaiting(generation, List.of());
         move(next);
@@ -80,16 +80,16 @@ final class Proposer {
         polls.beginRequest();
         timers.cancelAll();
         if (newAsker != null) {
-            timers.startSingleTimer(Tick.DEADLINE, settings.deadline());
+            timers.startSingleTimer(ProposerTimer.DEADLINE, settings.deadline());
         }
     }
 
     void becomeIdle() {
-        begin(Phase.IDLE, null);
+        begin(ProposerPhase.IDLE, null);
     }
 
     /** Changes the phase within a request. */
-    void move(Phase next) {
+    void move(ProposerPhase next) {
         log().debug("timeline={} generation={} quorum {} -> {}", timeline, generation, phase, next);
         phase = next;
     }
@@ -106,23 +106,23 @@ final class Proposer {
         return asker != null;
     }
 
-    Phase phase() {
+    ProposerPhase phase() {
         return phase;
     }
 
     /** Whether a quorum has accepted this ballot's choice, and its writer has not ended. */
     boolean leads() {
-        return phase == Phase.PREPARED || phase == Phase.FOLLOWING;
+        return phase == ProposerPhase.PREPARED || phase == ProposerPhase.FOLLOWING;
     }
 
     /** Whether the acceptors were told to follow this ballot's writer, which may have ended since. */
     boolean hasWriter() {
-        return phase == Phase.FOLLOWING || phase == Phase.RELEASED;
+        return phase == ProposerPhase.FOLLOWING || phase == ProposerPhase.RELEASED;
     }
 
     /** Whether the acceptors follow a writer, and Follow was answered. */
     boolean isWatching() {
-        return phase == Phase.FOLLOWING && asker == null;
+        return phase == ProposerPhase.FOLLOWING && asker == null;
     }
 
     // ---- the ballot
@@ -206,7 +206,7 @@ final class Proposer {
     /** Takes back an acceptor's vote. A choice that is not yet established is void without a quorum of promises. */
     void withdraw(Acceptor acceptor) {
         acceptor.withdraw();
-        if (phase == Phase.ESTABLISHING && !acceptors.quorum(Acceptor::hasPromised)) {
+        if (phase == ProposerPhase.ESTABLISHING && !acceptors.quorum(Acceptor::hasPromised)) {
             abandonBallot();
         }
     }
@@ -233,7 +233,7 @@ final class Proposer {
         }
         log().info("timeline={} safekeeper={} was replaced by {}", timeline, known, store);
         acceptor.setStore(store);
-        if (phase == Phase.FOLLOWING) {
+        if (phase == ProposerPhase.FOLLOWING) {
             acceptor.addFormerStore(known);
         }
         acceptor.forgetStore();

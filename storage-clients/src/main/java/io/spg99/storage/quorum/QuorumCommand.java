@@ -1,7 +1,7 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 

@@ -1,10 +1,10 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply.Promised;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.util.Comparator;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

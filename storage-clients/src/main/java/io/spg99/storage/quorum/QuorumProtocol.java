@@ -99,7 +99,7 @@ public final class QuorumProtocol {
     public void onCommand(QuorumCommand command) {
         switch (command) {
             case QuorumCommand.Create create -> {
-                proposer.begin(Phase.CREATING, create.replyTo());
+                proposer.begin(ProposerPhase.CREATING, create.replyTo());
                 poll();
             }
             case QuorumCommand.Prepare prepare -> {
@@ -122,15 +122,15 @@ public final class QuorumProtocol {
                                 proposer.quorumPosition(),
                                 Map.copyOf(acceptors.known(Acceptor::flushed))));
             case QuorumCommand.Delete delete -> {
-                proposer.begin(Phase.DELETING, delete.replyTo());
+                proposer.begin(ProposerPhase.DELETING, delete.replyTo());
                 poll();
             }
-            case Tick tick -> onTick(tick);
+            case ProposerTimer tick -> onTick(tick);
             case QuorumCommand.Private ignored -> {}
         }
     }
 
-    private void onTick(Tick tick) {
+    private void onTick(ProposerTimer tick) {
         switch (tick) {
             case RETRY -> poll();
             case DECIDE -> promising.decideIfPossible();
@@ -148,12 +148,12 @@ public final class QuorumProtocol {
             following.onPoll();
         }
         Duration wait = proposer.polls.end(proposer.isWatching());
-        Phase phase = proposer.phase();
-        boolean done = phase == Phase.IDLE
-                || phase == Phase.RELEASED
-                || (phase == Phase.PREPARED && acceptors.all(Acceptor::isEstablished));
+        ProposerPhase phase = proposer.phase();
+        boolean done = phase == ProposerPhase.IDLE
+                || phase == ProposerPhase.RELEASED
+                || (phase == ProposerPhase.PREPARED && acceptors.all(Acceptor::isEstablished));
         if (!done) {
-            proposer.timers.startSingleTimer(Tick.RETRY, wait);
+            proposer.timers.startSingleTimer(ProposerTimer.RETRY, wait);
         }
     }
 
@@ -173,11 +173,11 @@ public final class QuorumProtocol {
     }
 
     private void onDeadline() {
-        boolean created = proposer.phase() == Phase.CREATING && !proposer.owesAnswer();
+        boolean created = proposer.phase() == ProposerPhase.CREATING && !proposer.owesAnswer();
         if (!created) {
             proposer.answer(new QuorumReply.Unavailable(noQuorum()));
         }
-        if (proposer.phase() != Phase.FOLLOWING) {
+        if (proposer.phase() != ProposerPhase.FOLLOWING) {
             proposer.becomeIdle();
         }
     }
@@ -257,7 +257,7 @@ public final class QuorumProtocol {
         }
         acceptor.outcome().setTrouble(reason);
         acceptor.forgetPosition();
-        if (proposer.phase() == Phase.FOLLOWING) {
+        if (proposer.phase() == ProposerPhase.FOLLOWING) {
             acceptor.clearEstablished();
         }
     }
@@ -285,7 +285,7 @@ public final class QuorumProtocol {
     }
 
     boolean isFollowing() {
-        return proposer.phase() == Phase.FOLLOWING;
+        return proposer.phase() == ProposerPhase.FOLLOWING;
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.spg99.storage.replication;
 
-import io.spg99.storage.tls.LoadedIdentity;
-import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.base.tls.LoadedIdentity;
+import io.spg99.base.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.spg99.storage.replication;
 
-import io.spg99.storage.machine.OwnAddresses;
-import io.spg99.storage.socket.SocketSecret;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.base.machine.OwnAddresses;
+import io.spg99.base.socket.SocketSecret;
+import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

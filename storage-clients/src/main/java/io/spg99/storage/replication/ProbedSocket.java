@@ -1,6 +1,6 @@
 package io.spg99.storage.replication;
 
-import io.spg99.storage.socket.UnixSocket;
+import io.spg99.base.socket.UnixSocket;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

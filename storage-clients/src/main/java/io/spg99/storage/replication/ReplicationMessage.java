@@ -1,6 +1,6 @@
 package io.spg99.storage.replication;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.nio.ByteBuffer;
 
 /** What a server sends while it streams WAL. */

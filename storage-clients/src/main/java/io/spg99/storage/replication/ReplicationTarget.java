@@ -1,7 +1,7 @@
 package io.spg99.storage.replication;
 
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

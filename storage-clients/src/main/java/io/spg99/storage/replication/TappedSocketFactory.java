@@ -1,7 +1,7 @@
 package io.spg99.storage.replication;
 
-import io.spg99.storage.socket.JdbcSocketFactory;
-import io.spg99.storage.socket.UnixSocket;
+import io.spg99.base.socket.JdbcSocketFactory;
+import io.spg99.base.socket.UnixSocket;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketAddress;

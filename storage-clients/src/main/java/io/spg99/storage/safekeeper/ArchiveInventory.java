@@ -1,9 +1,9 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.postgres.WalFiles;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,10 +1,10 @@
 package io.spg99.storage.safekeeper;
 
-import io.spg99.storage.postgres.WalFiles;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.ArchivedWal.Kind;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,8 +1,8 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.ArchivedWal.Kind;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.base.thread.IoSupplier;
+import io.spg99.base.thread.Parallel;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.ArchivedWal.Kind;
-import io.spg99.storage.thread.IoSupplier;
-import io.spg99.storage.thread.Parallel;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.spg99.storage.safekeeper;
 
-import io.spg99.storage.thread.Parallel;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
+import io.spg99.base.thread.Parallel;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;

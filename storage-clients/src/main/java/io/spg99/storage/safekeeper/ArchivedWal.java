@@ -1,7 +1,7 @@
 package io.spg99.storage.safekeeper;
 
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 
 /**
  * An object that holds the WAL {@code [from, to)}, which lies within one segment.

@@ -2,8 +2,8 @@ package io.spg99.storage.safekeeper;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 
 /**
  * Divides the generation numbers into chunks of equal length. The first writer of a chunk begins a WAL segment, and the

@@ -2,10 +2,10 @@ package io.spg99.storage.safekeeper;
 
 import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import io.spg99.storage.postgres.WalFiles;
-import io.spg99.storage.thread.Parallel;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
+import io.spg99.base.thread.Parallel;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.FileNotFoundException;

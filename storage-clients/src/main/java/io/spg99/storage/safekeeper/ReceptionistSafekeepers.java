@@ -1,7 +1,7 @@
 package io.spg99.storage.safekeeper;
 
 import io.spg99.base.actor.WireNames;
-import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.base.message.MessageBounds;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.StorageMessage;
-import io.spg99.storage.message.MessageBounds;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 

@@ -1,9 +1,9 @@
 package io.spg99.storage.safekeeper;
 
 import io.spg99.base.actor.WireNames;
+import io.spg99.base.message.MessageBounds;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.storage.StorageMessage;
-import io.spg99.storage.message.MessageBounds;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 

@@ -1,9 +1,9 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.StorageMessage;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 
 /**
  * Where a timeline begins: everything a Safekeeper needs to know to hold its WAL.

@@ -1,10 +1,10 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.replication.ReplicationException;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.ArrayList;

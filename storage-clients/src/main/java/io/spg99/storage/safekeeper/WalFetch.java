@@ -1,16 +1,16 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.base.thread.Threads;
+import io.spg99.base.tls.TlsIdentity;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.SafekeeperGroup;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.replication.ReplicationMessage;
 import io.spg99.storage.replication.ReplicationTarget;
-import io.spg99.storage.thread.Threads;
-import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.SafekeeperGroup;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.spg99.storage.safekeeper;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
+import io.spg99.base.file.FileTree;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.spg99.storage.safekeeper;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

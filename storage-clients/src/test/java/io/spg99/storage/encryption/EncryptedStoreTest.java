@@ -12,7 +12,7 @@ import io.spg99.storage.object.ListedObject;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What an encrypted object is, and what a reader gets when it has been changed. */
 class EncryptedStoreTest {
 
-    private static final int SEGMENT = Segments.PLAIN;
+    private static final int SEGMENT = EncryptedSegments.PLAIN;
     private static final String KEY = "timelines/a/layer";
 
     private final Random random = Seed.random();
@@ -81,7 +81,7 @@ class EncryptedStoreTest {
             assertFalse(store.putIfAbsent(key, bytes(1)));
 
             assertArrayEquals(content, all(store, key));
-            assertEquals(Segments.storedLength(length), all(raw, key).length);
+            assertEquals(EncryptedSegments.storedLength(length), all(raw, key).length);
             for (int round = 0; round < 100; round++) {
                 ObjectRange range = new ObjectRange(key, nearABorder(length), nearABorder(length));
                 byte[] expected = plain.readAtMost(range);
@@ -128,7 +128,8 @@ class EncryptedStoreTest {
 
         new EncryptedStore(watched, KeySource.of(keys, "the test")).read(KEY, 2 * SEGMENT + 1, 2 * SEGMENT);
 
-        assertEquals(List.of(new ObjectRange(KEY, 2 * Segments.STORED, 3 * Segments.STORED)), requests);
+        assertEquals(
+                List.of(new ObjectRange(KEY, 2 * EncryptedSegments.STORED, 3 * EncryptedSegments.STORED)), requests);
     }
 
     @Test
@@ -153,9 +154,9 @@ class EncryptedStoreTest {
         store.putIfAbsent(KEY, content);
         byte[] stored = all(raw, KEY);
         // The first byte, the key's ID, the nonce, the ciphertext and the tag.
-        for (int offset : new int[] {0, 2, 10, 2000, Segments.STORED - 1}) {
+        for (int offset : new int[] {0, 2, 10, 2000, EncryptedSegments.STORED - 1}) {
             byte[] changed = stored.clone();
-            changed[Segments.STORED + offset] ^= 1;
+            changed[EncryptedSegments.STORED + offset] ^= 1;
             setStored(changed);
 
             assertIntactOnly(content, 0, 2);
@@ -169,8 +170,8 @@ class EncryptedStoreTest {
         store.putIfAbsent(KEY, content);
         byte[] stored = all(raw, KEY);
         byte[] reordered = stored.clone();
-        System.arraycopy(stored, 0, reordered, Segments.STORED, Segments.STORED);
-        System.arraycopy(stored, Segments.STORED, reordered, 0, Segments.STORED);
+        System.arraycopy(stored, 0, reordered, EncryptedSegments.STORED, EncryptedSegments.STORED);
+        System.arraycopy(stored, EncryptedSegments.STORED, reordered, 0, EncryptedSegments.STORED);
         setStored(reordered);
 
         assertIntactOnly(content, 2);
@@ -186,7 +187,7 @@ class EncryptedStoreTest {
         setStored(all(raw, "timelines/b/layer"));
         assertIntactOnly(other);
 
-        setStored(Arrays.copyOf(other, other.length + 4 * Segments.OVERHEAD));
+        setStored(Arrays.copyOf(other, other.length + 4 * EncryptedSegments.OVERHEAD));
         assertIntactOnly(other);
     }
 
@@ -218,8 +219,9 @@ class EncryptedStoreTest {
         byte[] content = bytes(2 * SEGMENT + 100);
         store.putIfAbsent(KEY, content);
         byte[] stored = all(raw, KEY);
-        int full = Segments.STORED;
-        for (int length : new int[] {0, 1, Segments.OVERHEAD, full - 1, full, full + 1, 2 * full, stored.length - 1}) {
+        int full = EncryptedSegments.STORED;
+        for (int length :
+                new int[] {0, 1, EncryptedSegments.OVERHEAD, full - 1, full, full + 1, 2 * full, stored.length - 1}) {
             setStored(Arrays.copyOf(stored, length));
             int intact = length / full * SEGMENT;
 

@@ -10,7 +10,7 @@ import io.spg99.storage.object.ForwardingObjectStore;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.testing.rules.Limits;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -159,13 +159,13 @@ class KeyMarkersTest {
 
         file.replace(both);
         Awaitility.await()
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .until(() -> store.exists(OLD) && store.heldKeys().contains(second));
         store.putIfAbsent(NEW, CONTENT);
         assertArrayEquals(CONTENT, with(first).read(NEW, 0, CONTENT.length));
 
         file.replace(both.using(second));
-        Awaitility.await().atMost(Limits.HANG).until(() -> {
+        Awaitility.await().atMost(WaitLimits.HANG).until(() -> {
             store.delete(NEW);
             return store.putIfAbsent(NEW, CONTENT) && raw.exists(KeyMarkers.PREFIX + second);
         });
@@ -207,7 +207,7 @@ class KeyMarkersTest {
     }
 
     private String keyOf(String object) throws IOException {
-        return both.keyOf(raw.read(object, 0, Segments.OVERHEAD));
+        return both.keyOf(raw.read(object, 0, EncryptedSegments.OVERHEAD));
     }
 
     @Test
@@ -220,7 +220,7 @@ class KeyMarkersTest {
 
         Files.delete(path);
         Awaitility.await()
-                .atMost(Limits.HANG)
+                .atMost(WaitLimits.HANG)
                 .untilAsserted(() -> assertThrows(BucketKeyException.class, () -> store.exists(OLD)));
         assertEveryCallIsRefused(store, "does not exist");
         file.create(BucketKeys.generate());

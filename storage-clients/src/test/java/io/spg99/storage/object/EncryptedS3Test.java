@@ -9,8 +9,8 @@ import io.spg99.storage.encryption.BucketKeys;
 import io.spg99.storage.encryption.EncryptedStore;
 import io.spg99.storage.encryption.KeySource;
 import io.spg99.storage.object.ScriptedBucket.Fault;
-import io.spg99.testing.rules.Limits;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ class EncryptedS3Test {
         CountDownLatch together = new CountDownLatch(ranges.size());
         bucket.follow(request -> {
             together.countDown();
-            return together.await(Limits.HANG_SECONDS, TimeUnit.SECONDS) ? Fault.NONE : Fault.FORBIDDEN;
+            return together.await(WaitLimits.HANG_SECONDS, TimeUnit.SECONDS) ? Fault.NONE : Fault.FORBIDDEN;
         });
 
         List<byte[]> parts = store.read(ranges);

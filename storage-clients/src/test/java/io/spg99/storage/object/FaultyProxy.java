@@ -1,7 +1,7 @@
 package io.spg99.storage.object;
 
-import static io.spg99.testing.rules.Limits.HANG;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;

@@ -1,10 +1,10 @@
 package io.spg99.storage.object;
 
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.spg99.storage.thread.Parallel;
+import io.spg99.base.thread.Parallel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

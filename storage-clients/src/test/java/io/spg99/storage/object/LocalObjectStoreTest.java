@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.storage.thread.Parallel;
-import io.spg99.testing.rules.Rounds;
-import io.spg99.testing.rules.Slow;
+import io.spg99.base.file.FileTree;
+import io.spg99.base.thread.Parallel;
+import io.spg99.testrules.Rounds;
+import io.spg99.testrules.Slow;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@ package io.spg99.storage.object;
 
 import static io.spg99.storage.object.ObjectFixtures.credentials;
 import static io.spg99.storage.object.ObjectFixtures.s3Settings;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -3,7 +3,7 @@ package io.spg99.storage.object;
 import static io.spg99.storage.object.ObjectFixtures.credentials;
 import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
 import static io.spg99.storage.object.ObjectFixtures.s3Settings;
-import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,15 +1,15 @@
 package io.spg99.storage.object;
 
 import static io.spg99.storage.object.ObjectFixtures.credentials;
-import static io.spg99.testing.rules.Limits.HANG;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.thread.Parallel;
 import io.spg99.storage.object.ScriptedBucket.Fault;
-import io.spg99.storage.thread.Parallel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.spg99.storage.object;
 
-import static io.spg99.testing.rules.Limits.HANG;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.thread.Parallel;
 import io.spg99.storage.object.ScriptedBucket.Fault;
 import io.spg99.storage.object.ScriptedBucket.Request;
-import io.spg99.storage.thread.Parallel;
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

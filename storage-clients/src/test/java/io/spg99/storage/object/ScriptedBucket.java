@@ -3,8 +3,8 @@ package io.spg99.storage.object;
 import static io.spg99.storage.object.ObjectFixtures.credentials;
 import static io.spg99.storage.object.ObjectFixtures.s3ObjectStore;
 import static io.spg99.storage.object.ObjectFixtures.s3Settings;
-import static io.spg99.testing.rules.Limits.HANG;
-import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static io.spg99.testrules.WaitLimits.HANG;
+import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.sun.net.httpserver.Headers;

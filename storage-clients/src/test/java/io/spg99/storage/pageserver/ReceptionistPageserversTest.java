@@ -2,8 +2,8 @@ package io.spg99.storage.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.testing.rules.Seed;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.testrules.Seed;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

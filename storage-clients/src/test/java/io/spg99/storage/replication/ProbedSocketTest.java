@@ -1,11 +1,11 @@
 package io.spg99.storage.replication;
 
-import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testrules.WaitLimits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.socket.UnixSocket;
+import io.spg99.base.socket.UnixSocket;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

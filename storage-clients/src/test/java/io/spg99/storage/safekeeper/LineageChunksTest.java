@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.postgres.WalFiles;
-import io.spg99.storage.thread.Parallel;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
-import io.spg99.testing.rules.Seed;
+import io.spg99.base.thread.Parallel;
+import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
+import io.spg99.testrules.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.StorageMessage;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.storage.wal.WalHistory;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;

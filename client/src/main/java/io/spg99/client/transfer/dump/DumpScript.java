@@ -74,12 +74,12 @@ public final class DumpScript {
         return earlyHeader;
     }
 
-    public Optional<Statement> next() throws IOException {
-        for (Optional<Item> item = reader.next(); item.isPresent(); item = reader.next()) {
+    public Optional<DumpStatement> next() throws IOException {
+        for (Optional<ScriptItem> item = reader.next(); item.isPresent(); item = reader.next()) {
             switch (item.get()) {
-                case Item.Comment comment -> read(comment);
-                case Item.MetaCommand command -> check(command);
-                case Statement statement -> {
+                case ScriptItem.Comment comment -> read(comment);
+                case ScriptItem.MetaCommand command -> check(command);
+                case DumpStatement statement -> {
                     statementDue = false;
                     if (isWanted(statement)) {
                         return Optional.of(statement);
@@ -98,7 +98,7 @@ public final class DumpScript {
         return reader.copyRows(rows);
     }
 
-    private void read(Item.Comment comment) throws BadDump {
+    private void read(ScriptItem.Comment comment) throws BadDump {
         switch (comment.text()) {
             case HEADER -> beginDump(comment.line());
             // If a file has no final line end, cat appends the first line of the next one.
@@ -150,7 +150,7 @@ public final class DumpScript {
                 : schema;
     }
 
-    private void check(Item.MetaCommand command) throws BadDump {
+    private void check(ScriptItem.MetaCommand command) throws BadDump {
         Optional<String> connected = PsqlCommands.check(command, text);
         sessions += PsqlCommands.connects(command) ? 1 : 0;
         if (connected.isEmpty() || connected.equals(database)) {
@@ -166,7 +166,7 @@ public final class DumpScript {
         database = connected;
     }
 
-    private boolean isWanted(Statement statement) throws BadDump {
+    private boolean isWanted(DumpStatement statement) throws BadDump {
         if (statement.startsWith("SET client_encoding")) {
             if (!text.isIn(statement.value(3))) {
                 throw BadDump.at(
@@ -189,7 +189,7 @@ public final class DumpScript {
         return !inExcludedSchema || statement.startsWith("SET") || statement.startsWith("RESET");
     }
 
-    private static boolean isCleaning(Statement statement) {
+    private static boolean isCleaning(DumpStatement statement) {
         return statement.startsWith("DROP")
                 || (statement.startsWith("ALTER") && statement.contains("DROP"))
                 || statement.startsWith("SELECT pg_catalog . lo_unlink")

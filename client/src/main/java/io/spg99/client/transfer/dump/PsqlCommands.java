@@ -22,7 +22,7 @@ final class PsqlCommands {
 
     private PsqlCommands() {}
 
-    static boolean connects(Item.MetaCommand command) {
+    static boolean connects(ScriptItem.MetaCommand command) {
         return List.of("\\c", "\\connect").contains(command.name());
     }
 
@@ -31,7 +31,7 @@ final class PsqlCommands {
      *
      * @throws BadDump if psql would do something that an import does not
      */
-    static Optional<String> check(Item.MetaCommand command, ScriptText text) throws BadDump {
+    static Optional<String> check(ScriptItem.MetaCommand command, ScriptText text) throws BadDump {
         String arguments = command.arguments();
         Matcher connect = CONNECT.matcher(arguments);
         if (connects(command) && connect.matches()) {

@@ -1,6 +1,6 @@
 package io.spg99.client.transfer.dump;
 
-import io.spg99.gateway.wire.SqlSplitter;
+import io.spg99.pgwire.SqlSplitter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +21,7 @@ public final class ScriptReader {
         void write(byte[] bytes, int offset, int length) throws E;
     }
 
-    private final Input input;
+    private final ScriptInput input;
     private boolean standardStrings = true;
 
     /** The line of the COPY statement whose rows come next, or 0. */
@@ -29,18 +29,18 @@ public final class ScriptReader {
 
     /** @param script in UTF-8 */
     public ScriptReader(InputStream script) {
-        this.input = new Input(script);
+        this.input = new ScriptInput(script);
     }
 
     /** Returns the next item, or nothing at the end. It skips the rows of a COPY that the caller has not read. */
-    public Optional<Item> next() throws IOException {
+    public Optional<ScriptItem> next() throws IOException {
         if (copyLine > 0) {
             copyRows((bytes, offset, length) -> {});
         }
         while (true) {
             long line = input.line();
             int next = input.peek(0);
-            if (next == Input.END) {
+            if (next == ScriptInput.END) {
                 return Optional.empty();
             } else if (next == ';' || SqlSplitter.isSpace(next)) {
                 input.read();
@@ -51,20 +51,21 @@ public final class ScriptReader {
                 input.read();
             } else if (input.isAt('-', '-')) {
                 return Optional.of(
-                        new Item.Comment(line, restOfLine().substring(2).strip()));
+                        new ScriptItem.Comment(line, restOfLine().substring(2).strip()));
             } else if (input.isAt('/', '*')) {
                 new StatementReader(input, standardStrings).skipComment();
             } else if (next == '\\') {
                 String[] words = restOfLine().split("\\s+", 2);
-                return Optional.of(new Item.MetaCommand(line, words[0], words.length > 1 ? words[1].strip() : ""));
+                return Optional.of(
+                        new ScriptItem.MetaCommand(line, words[0], words.length > 1 ? words[1].strip() : ""));
             } else {
                 return Optional.of(statement());
             }
         }
     }
 
-    private Statement statement() throws IOException {
-        Statement statement = new StatementReader(input, standardStrings).read();
+    private DumpStatement statement() throws IOException {
+        DumpStatement statement = new StatementReader(input, standardStrings).read();
         if (statement.startsWith("SET standard_conforming_strings")) {
             standardStrings = !statement.value(3).matches("(?i)off|false|no|0");
         } else if (statement.isCopyFromStdin()) {
@@ -86,7 +87,7 @@ public final class ScriptReader {
         long first = input.line();
         boolean lineBegins = true;
         while (!(lineBegins && isAtEndOfRows())) {
-            if (input.peek(0) == Input.END) {
+            if (input.peek(0) == ScriptInput.END) {
                 throw BadDump.truncated("no line \\. ends the rows of the COPY on line " + copyLine);
             }
             lineBegins = input.passRows(rows);
@@ -102,12 +103,12 @@ public final class ScriptReader {
             return false;
         }
         int after = input.peek(input.peek(2) == '\r' ? 3 : 2);
-        return after == '\n' || after == Input.END;
+        return after == '\n' || after == ScriptInput.END;
     }
 
     private String restOfLine() throws IOException {
         ByteArrayOutputStream kept = new ByteArrayOutputStream();
-        for (int next = input.read(); next != '\n' && next != Input.END; next = input.read()) {
+        for (int next = input.read(); next != '\n' && next != ScriptInput.END; next = input.read()) {
             if (kept.size() < MAX_LINE_BYTES) {
                 kept.write(next);
             }

@@ -1,8 +1,8 @@
 package io.spg99.client.transfer.dump;
 
-import io.spg99.client.transfer.dump.Statement.Token;
-import io.spg99.gateway.wire.SqlSplitter;
-import io.spg99.gateway.wire.SqlSplitter.Kind;
+import io.spg99.client.transfer.dump.DumpStatement.Token;
+import io.spg99.pgwire.SqlSplitter;
+import io.spg99.pgwire.SqlSplitter.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -20,7 +20,7 @@ final class StatementReader implements SqlSplitter.Source<IOException> {
     /** A token takes more memory than its text. This allows 200,000 rows in one INSERT. */
     private static final int MAX_TOKENS = 400_100;
 
-    private final Input input;
+    private final ScriptInput input;
     private final SqlSplitter<IOException> splitter;
     private final long line;
     private final List<Token> tokens = new ArrayList<>();
@@ -31,13 +31,13 @@ final class StatementReader implements SqlSplitter.Source<IOException> {
     private int chars;
 
     /** @param standardStrings whether a backslash in a plain string is an ordinary character */
-    StatementReader(Input input, boolean standardStrings) {
+    StatementReader(ScriptInput input, boolean standardStrings) {
         this.input = input;
         this.splitter = new SqlSplitter<>(this, standardStrings);
         this.line = input.line();
     }
 
-    Statement read() throws IOException {
+    DumpStatement read() throws IOException {
         int start = 0;
         while (!splitter.isAtSemicolon()) {
             if (input.peek(0) == '\\') {
@@ -58,7 +58,7 @@ final class StatementReader implements SqlSplitter.Source<IOException> {
             }
         }
         input.read();
-        return new Statement(line, text(), tokens);
+        return new DumpStatement(line, text(), tokens);
     }
 
     void skipComment() throws IOException {
@@ -73,7 +73,7 @@ final class StatementReader implements SqlSplitter.Source<IOException> {
     @Override
     public int take() throws IOException {
         int next = input.read();
-        if (next == Input.END) {
+        if (next == ScriptInput.END) {
             throw BadDump.truncated("it ends in the statement or comment that begins on line " + line
                     + " (a last statement needs its semicolon too)");
         }

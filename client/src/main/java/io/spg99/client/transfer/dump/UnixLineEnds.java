@@ -6,10 +6,10 @@ import java.io.InputStream;
 /** Turns CRLF into LF, which undoes what Windows does to the output of pg_dump. Other carriage returns stay. */
 final class UnixLineEnds extends InputStream {
 
-    private final Input input;
+    private final ScriptInput input;
 
     UnixLineEnds(InputStream in) {
-        this.input = new Input(in);
+        this.input = new ScriptInput(in);
     }
 
     @Override
@@ -25,7 +25,7 @@ final class UnixLineEnds extends InputStream {
     public int read(byte[] target, int offset, int length) throws IOException {
         for (int count = 0; count < length; count++) {
             int next = read();
-            if (next == Input.END) {
+            if (next == ScriptInput.END) {
                 return count == 0 ? -1 : count;
             }
             target[offset + count] = (byte) next;

@@ -1,10 +1,10 @@
 package io.spg99.client.transfer.export;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
 import io.spg99.client.transfer.ExportedRoles;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.StoredSettings.Setting;
+import io.spg99.client.transfer.SourceSettings.Setting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class DumpedProperties {
     static void store(Connection connection, Endpoint branch, String roles) throws SQLException {
         String database = "DATABASE " + Quoting.identifier(branch.database());
         List<String> statements = new ArrayList<>();
-        for (Setting setting : Sql.list(
+        for (Setting setting : SmallQueries.list(
                 connection,
                 SETTINGS,
                 row -> new Setting(Optional.ofNullable(row.getString(1)), row.getString(2), row.getString(3)))) {
@@ -50,9 +50,9 @@ final class DumpedProperties {
                     "ALTER %s SET %s TO %s".formatted(subject, Quoting.identifier(setting.name()), setting.sqlValue()));
         }
         if (!roles.isEmpty()) {
-            String comment = (Sql.text(connection, COMMENT) + "\n\n" + roles).stripLeading();
+            String comment = (SmallQueries.text(connection, COMMENT) + "\n\n" + roles).stripLeading();
             statements.add("COMMENT ON " + database + " IS " + Quoting.literal(comment));
         }
-        Sql.inTransaction(connection, statements);
+        SmallQueries.inTransaction(connection, statements);
     }
 }

@@ -1,13 +1,13 @@
 package io.spg99.client.transfer.export;
 
-import io.spg99.client.transfer.ClientPrograms;
-import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.ClientPrograms;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.ExportedRoles;
 import io.spg99.client.transfer.OwnerInheritance;
-import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.SourceJobs;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -58,25 +58,26 @@ public final class Export {
         try (Connection changes = branch.connect();
                 Connection before = branch.connect()) {
             // The owner's sessions can be set to begin as another role.
-            Sql.execute(changes, "SET ROLE NONE");
-            Sql.execute(before, "SET ROLE NONE");
+            SmallQueries.execute(changes, "SET ROLE NONE");
+            SmallQueries.execute(before, "SET ROLE NONE");
             // Keeps the database's event triggers from firing.
-            Sql.execute(changes, "SET session_replication_role = replica");
+            SmallQueries.execute(changes, "SET session_replication_role = replica");
             String roles = ExportedRoles.write(changes, branch.role());
             OwnerInheritance.takeAll(changes);
             // A table's owner can have revoked its own right to read it.
-            Sql.execute(changes, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
+            SmallQueries.execute(changes, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
             DumpedProperties.store(changes, branch, roles);
             begin(changes, before, database);
-            String snapshot = Sql.text(before, "SELECT pg_export_snapshot()");
+            String snapshot = SmallQueries.text(before, "SELECT pg_export_snapshot()");
             // pg_dump reads FORCE from the snapshot, while the server applies the table's present setting.
-            for (String table : Sql.strings(changes, FORCED_ROW_SECURITY)) {
-                Sql.execute(changes, "ALTER TABLE " + table + " NO FORCE ROW LEVEL SECURITY");
+            for (String table : SmallQueries.strings(changes, FORCED_ROW_SECURITY)) {
+                SmallQueries.execute(changes, "ALTER TABLE " + table + " NO FORCE ROW LEVEL SECURITY");
             }
-            if (Sql.number(changes, "SELECT count(*) FROM pg_user_mappings") > 0) {
+            if (SmallQueries.number(changes, "SELECT count(*) FROM pg_user_mappings") > 0) {
                 progress.say("The dump has the user mappings without their passwords. 'spg99 pg_dump' includes those.");
             }
-            Result result = new Result(Sql.strings(changes, ROLES_IN_DUMP), Sql.strings(changes, UNLOGGED_TABLES));
+            Result result = new Result(
+                    SmallQueries.strings(changes, ROLES_IN_DUMP), SmallQueries.strings(changes, UNLOGGED_TABLES));
             List<String> arguments = List.of(
                     "--format=custom",
                     "--snapshot=" + snapshot,
@@ -98,19 +99,22 @@ public final class Export {
      * does a few times after a wake or a change.
      */
     private static void begin(Connection changes, Connection before, String database) throws SQLException {
-        if (Sql.number(changes, "SELECT count(*) FROM pg_extension WHERE extname = ?", SourceJobs.EXTENSION) == 0) {
-            Sql.execute(before, BEGIN);
+        if (SmallQueries.number(changes, "SELECT count(*) FROM pg_extension WHERE extname = ?", SourceJobs.EXTENSION)
+                == 0) {
+            SmallQueries.execute(before, BEGIN);
             return;
         }
-        Sql.execute(changes, "ALTER TABLE cron.job DISABLE TRIGGER USER");
+        SmallQueries.execute(changes, "ALTER TABLE cron.job DISABLE TRIGGER USER");
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            Sql.strings(changes, "UPDATE cron.job SET database = ? WHERE " + OWN_JOBS + " RETURNING jobid", database);
-            Sql.execute(before, BEGIN);
-            if (Sql.number(before, "SELECT count(*) FROM cron.job WHERE database <> ? AND " + OWN_JOBS, database)
+            SmallQueries.strings(
+                    changes, "UPDATE cron.job SET database = ? WHERE " + OWN_JOBS + " RETURNING jobid", database);
+            SmallQueries.execute(before, BEGIN);
+            if (SmallQueries.number(
+                            before, "SELECT count(*) FROM cron.job WHERE database <> ? AND " + OWN_JOBS, database)
                     == 0) {
                 return;
             }
-            Sql.execute(before, "ROLLBACK");
+            SmallQueries.execute(before, "ROLLBACK");
         }
         throw new TransferFailure("the jobs of the temporary branch keep changing: run the export again");
     }

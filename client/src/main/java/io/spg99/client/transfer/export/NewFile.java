@@ -1,7 +1,7 @@
 package io.spg99.client.transfer.export;
 
 import io.spg99.base.file.DurableFiles;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.TransferFailure;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;

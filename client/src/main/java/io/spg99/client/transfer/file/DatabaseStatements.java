@@ -1,13 +1,13 @@
 package io.spg99.client.transfer.file;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.postgres.SmallQueries;
 import io.spg99.client.transfer.ExportedRoles;
 import io.spg99.client.transfer.Roles;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.StoredSettings;
-import io.spg99.client.transfer.StoredSettings.Setting;
-import io.spg99.client.transfer.Target;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.SourceSettings;
+import io.spg99.client.transfer.SourceSettings.Setting;
+import io.spg99.client.transfer.TransferTarget;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -19,7 +19,7 @@ import java.util.Optional;
 final class DatabaseStatements {
 
     private final List<Setting> settings = new ArrayList<>();
-    private final List<Statement> properties = new ArrayList<>();
+    private final List<DumpStatement> properties = new ArrayList<>();
     private String owner = "";
     private Optional<ExportedRoles> exportedRoles = Optional.empty();
 
@@ -36,7 +36,7 @@ final class DatabaseStatements {
     }
 
     /** @param statement ALTER DATABASE d SET name TO …, or ALTER ROLE r IN DATABASE d SET name TO … */
-    void addSetting(Statement statement) {
+    void addSetting(DumpStatement statement) {
         boolean ofRole = statement.startsWith("ALTER ROLE");
         int index = ofRole ? 7 : 4;
         StringBuilder name = new StringBuilder(statement.value(index++));
@@ -53,7 +53,7 @@ final class DatabaseStatements {
                 ofRole ? Optional.of(statement.value(2)) : Optional.empty(), name.toString(), String.join("", parts)));
     }
 
-    void addProperty(Statement statement) throws IOException {
+    void addProperty(DumpStatement statement) throws IOException {
         properties.add(statement);
         if (statement.startsWith("COMMENT")) {
             exportedRoles = ExportedRoles.in(statement.value(5));
@@ -61,8 +61,8 @@ final class DatabaseStatements {
     }
 
     /** A provider's internal roles have settings that would not suit the application. */
-    StoredSettings settings(Roles roles) {
-        return new StoredSettings(settings.stream()
+    SourceSettings settings(Roles roles) {
+        return new SourceSettings(settings.stream()
                 .filter(setting -> setting.role()
                         .map(role -> roles.isKept(role) || role.equals(owner))
                         .orElse(true))
@@ -79,20 +79,20 @@ final class DatabaseStatements {
     }
 
     /** Call it when the roles are mapped. */
-    void applyProperties(Target target, Connection connection, Roles roles) throws SQLException {
+    void applyProperties(TransferTarget target, Connection connection, Roles roles) throws SQLException {
         String database = Quoting.identifier(target.endpoint().database());
         // The owner of any other source is an administrator, whose place the tenant's user takes.
         if (exportedRoles.isPresent() && owner().filter(roles::isKept).isPresent()) {
-            Sql.execute(connection, "ALTER DATABASE " + database + " OWNER TO " + Quoting.identifier(owner));
+            SmallQueries.execute(connection, "ALTER DATABASE " + database + " OWNER TO " + Quoting.identifier(owner));
         }
-        for (Statement property : properties) {
+        for (DumpStatement property : properties) {
             if (property.startsWith("COMMENT") && exportedRoles.isPresent()) {
                 String comment = ExportedRoles.without(property.value(5));
-                Sql.execute(connection, "COMMENT ON DATABASE " + database + " IS " + Quoting.literal(comment));
+                SmallQueries.execute(connection, "COMMENT ON DATABASE " + database + " IS " + Quoting.literal(comment));
             } else if (NamedRoles.in(property).stream().allMatch(roles::isKept)) {
                 // The owner has every privilege on its database, and must keep them.
-                int name = Treatment.databaseName(property);
-                Sql.execute(connection, property.replace(name, name, database));
+                int name = StatementTreatment.databaseName(property);
+                SmallQueries.execute(connection, property.replace(name, name, database));
             }
         }
     }

@@ -1,12 +1,12 @@
 package io.spg99.client.transfer.file;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
 
-import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.Findings;
+import io.spg99.client.transfer.CommonFindings;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.TargetFacts;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -45,7 +45,7 @@ final class FileCheck {
     private Optional<String> locale = Optional.empty();
     private Optional<String> databaseEncoding = Optional.empty();
 
-    void add(Statement statement) {
+    void add(DumpStatement statement) {
         if (statement.startsWith("SET default_tablespace")
                 && !statement.value(3).isEmpty()) {
             tablespaces.add(statement.value(3));
@@ -58,12 +58,12 @@ final class FileCheck {
             usesCLibrary = option(statement, "LOCALE_PROVIDER").orElse("libc").equals("libc");
         } else if ((statement.has(1, "ROLE") || statement.has(1, "USER")) && statement.indexOf("SUPERUSER") > 2) {
             superusers.add(statement.value(2));
-        } else if (statement.startsWith("CREATE") && !Treatment.definesPlpgsql(statement)) {
+        } else if (statement.startsWith("CREATE") && !StatementTreatment.definesPlpgsql(statement)) {
             addObject(statement);
         }
     }
 
-    private static Optional<String> option(Statement statement, String name) {
+    private static Optional<String> option(DumpStatement statement, String name) {
         // The database's own name can be one of these words.
         return IntStream.range(3, statement.tokens().size())
                 .filter(index -> statement.has(index, name))
@@ -71,8 +71,8 @@ final class FileCheck {
                 .findFirst();
     }
 
-    private void addObject(Statement statement) {
-        Treatment.extension(statement).ifPresent(extensions::add);
+    private void addObject(DumpStatement statement) {
+        StatementTreatment.extension(statement).ifPresent(extensions::add);
         int kind = statement.has(1, "OR REPLACE") ? 3 : 1;
         if (statement.has(kind, "FUNCTION") || statement.has(kind, "PROCEDURE")) {
             if (isForSuperusers(statement)) {
@@ -106,7 +106,7 @@ final class FileCheck {
     }
 
     /** The name of an untrusted language ends with u. */
-    private static boolean isForSuperusers(Statement function) {
+    private static boolean isForSuperusers(DumpStatement function) {
         int language = function.indexOf("LANGUAGE");
         return (language > 0 && function.value(language + 1).matches("c|internal|pl\\w+u"))
                 || (function.contains("LEAKPROOF") && !function.contains("NOT LEAKPROOF"));
@@ -126,34 +126,34 @@ final class FileCheck {
     }
 
     /** @param fileEncoding that of the database too, unless the dump says otherwise */
-    List<Finding> findings(TargetFacts target, ImportOptions options, String fileEncoding) {
-        List<Finding> findings = new ArrayList<>(target.extensions(extensions.stream()
+    List<ImportFinding> findings(TargetFacts target, ImportOptions options, String fileEncoding) {
+        List<ImportFinding> findings = new ArrayList<>(target.extensions(extensions.stream()
                 .filter(name -> !options.excludedExtensions().contains(name))
                 .toList()));
         findings.addAll(target.collations(collations));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 needingSuperuser,
                 BLOCKER,
                 "object",
                 "Only a superuser can create these objects",
                 "Make a dump without them, or leave their schema out with --exclude-schema."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 withOids,
                 BLOCKER,
                 "object",
                 "PostgreSQL can no longer create these tables WITH OIDS",
                 "Remove that clause."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 superusers,
                 BLOCKER,
                 "role",
                 "The file gives SUPERUSER to these roles, and no role can have that",
                 "Remove that word."));
-        findings.addAll(Findings.encoding(databaseEncoding.orElse(fileEncoding)));
+        findings.addAll(CommonFindings.encoding(databaseEncoding.orElse(fileEncoding)));
         locale.ifPresent(name -> findings.addAll(target.sortOrder(name)));
-        findings.addAll(Findings.tablespaces(tablespaces));
-        findings.addAll(Findings.unlogged(unlogged));
-        findings.addAll(Findings.replication(replication));
+        findings.addAll(CommonFindings.tablespaces(tablespaces));
+        findings.addAll(CommonFindings.unlogged(unlogged));
+        findings.addAll(CommonFindings.replication(replication));
         return findings;
     }
 }

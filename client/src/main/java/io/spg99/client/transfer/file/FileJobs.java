@@ -1,9 +1,9 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.SourceJobs;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -74,16 +74,16 @@ final class FileJobs {
         }
     }
 
-    void add(Statement statement) {
+    void add(DumpStatement statement) {
         if (statement.startsWith("CREATE DATABASE")) {
             database = Optional.of(statement.value(2));
-        } else if (Treatment.extension(statement).equals(Optional.of(SourceJobs.EXTENSION))) {
+        } else if (StatementTreatment.extension(statement).equals(Optional.of(SourceJobs.EXTENSION))) {
             hasExtension |= statement.startsWith("CREATE");
             fromPlatform |= statement.text().contains(SourceJobs.PLATFORM);
         }
     }
 
-    Rows rowsOf(Statement copy) {
+    Rows rowsOf(DumpStatement copy) {
         boolean ofJobs = copy.value(1).equals("cron")
                 && copy.has(2, ".")
                 && copy.value(3).equals("job");
@@ -91,7 +91,7 @@ final class FileJobs {
                 ofJobs ? List.of(copy.written(4).replaceAll("[()\"\\s]", "").split(",", -1)) : List.of());
     }
 
-    List<Finding> aboutSchedules() {
+    List<ImportFinding> aboutSchedules() {
         return SourceJobs.aboutSchedules(unsupportedSchedules);
     }
 

@@ -1,11 +1,11 @@
 package io.spg99.client.transfer.file;
 
 import io.spg99.base.text.Quoting;
+import io.spg99.client.postgres.SmallQueries;
 import io.spg99.client.transfer.Checksum;
 import io.spg99.client.transfer.RowCounts;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.dump.Statement;
-import io.spg99.gateway.wire.SqlSplitter.Kind;
+import io.spg99.client.transfer.dump.DumpStatement;
+import io.spg99.pgwire.SqlSplitter.Kind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -20,7 +20,7 @@ final class FileRows {
     private static final String ROOTS = """
             SELECT name, coalesce(pg_partition_root(c.oid), c.oid::regclass)::text
             FROM unnest(?::text[]) AS name JOIN pg_class c ON c.oid = to_regclass(name)
-            WHERE c.relkind IN ('r', 'p') AND\s""" + Sql.outsideExtensions("pg_class", "c.oid");
+            WHERE c.relkind IN ('r', 'p') AND\s""" + SmallQueries.outsideExtensions("pg_class", "c.oid");
 
     /** By quoted schema and table. */
     private final Map<String, Long> tables = new HashMap<>();
@@ -30,13 +30,13 @@ final class FileRows {
     /** False after a statement that pg_dump does not write, and that may add or remove any number of rows. */
     private boolean known = true;
 
-    void addCopy(Statement copy, long lines) {
+    void addCopy(DumpStatement copy, long lines) {
         // With options such as CSV, a line need not be a row.
         known &= copy.has(copy.tokens().size() - 2, "FROM STDIN");
         add(copy, 1, lines);
     }
 
-    void addInsert(Statement insert) {
+    void addInsert(DumpStatement insert) {
         int values = insert.indexOf("VALUES");
         known &= values > 0 && !insert.contains("SELECT") && !insert.contains("DO UPDATE");
         long rows = 1;
@@ -46,14 +46,14 @@ final class FileRows {
         add(insert, 2, rows);
     }
 
-    private void add(Statement statement, int schema, long rows) {
+    private void add(DumpStatement statement, int schema, long rows) {
         known &= statement.has(schema + 1, ".");
         String table =
                 Quoting.identifier(statement.value(schema)) + "." + Quoting.identifier(statement.value(schema + 2));
         tables.merge(table, rows, Long::sum);
     }
 
-    void addOther(Statement statement) {
+    void addOther(DumpStatement statement) {
         if (statement.startsWith("SELECT pg_catalog . lo_create")) {
             largeObjects++;
         }
@@ -76,8 +76,8 @@ final class FileRows {
             return Optional.empty();
         }
         Map<String, Long> counts = new HashMap<>(Map.of(RowCounts.LARGE_OBJECTS, largeObjects));
-        for (Map.Entry<String, String> root :
-                Sql.list(target, ROOTS, row -> Map.entry(row.getString(1), row.getString(2)), tables.keySet())) {
+        for (Map.Entry<String, String> root : SmallQueries.list(
+                target, ROOTS, row -> Map.entry(row.getString(1), row.getString(2)), tables.keySet())) {
             counts.merge(root.getValue(), tables.getOrDefault(root.getKey(), 0L), Long::sum);
         }
         return Optional.of(new RowCounts(counts, Map.of(), Checksum.NONE));

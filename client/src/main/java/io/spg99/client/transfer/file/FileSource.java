@@ -1,22 +1,22 @@
 package io.spg99.client.transfer.file;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.client.transfer.Backlog;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.transfer.CommonFindings;
 import io.spg99.client.transfer.Difference;
-import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.Findings;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.LimitedViews;
-import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.LoadBacklog;
 import io.spg99.client.transfer.Restore;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.RowCounts;
-import io.spg99.client.transfer.Source;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.StoredSettings;
-import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.SourceSettings;
 import io.spg99.client.transfer.TargetFacts;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.TransferSource;
+import io.spg99.client.transfer.TransferTarget;
 import io.spg99.client.transfer.dump.BadDump;
 import io.spg99.settings.SortOrder;
 import java.nio.file.Path;
@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  * A dump file of any format. pg_restore loads a custom or directory archive in parallel, unless a statement must be
  * left out that it would run. Everything else is loaded as a script, in one session.
  */
-public final class FileSource implements Source {
+public final class FileSource implements TransferSource {
 
     private final ScriptFile file;
     private final ImportOptions options;
-    private @Nullable Contents contents;
+    private @Nullable DumpContents contents;
 
     public FileSource(Path path, ImportOptions options, Map<String, String> environment, Progress progress) {
         this.file = new ScriptFile(path, options.excludedSchemas(), environment, progress);
@@ -50,8 +50,8 @@ public final class FileSource implements Source {
     }
 
     @Override
-    public List<Finding> check(TargetFacts facts) {
-        List<Finding> findings = new ArrayList<>(contents().findings(facts));
+    public List<ImportFinding> check(TargetFacts facts) {
+        List<ImportFinding> findings = new ArrayList<>(contents().findings(facts));
         FileCheck check = contents().check();
         if (check.usesCLibrary()
                 && locale().filter(name -> !name.equals(SortOrder.CODE_POINTS)).isPresent()) {
@@ -67,22 +67,22 @@ public final class FileSource implements Source {
 
     @Override
     public Optional<String> locale() {
-        return contents().check().locale().flatMap(Findings::locale);
+        return contents().check().locale().flatMap(CommonFindings::locale);
     }
 
     /** Reads the whole file at the first call, so a damaged one is refused before a database exists. */
-    private Contents contents() {
+    private DumpContents contents() {
         if (contents == null) {
-            contents = file.inspect(script -> Contents.read(script, options));
+            contents = file.inspect(script -> DumpContents.read(script, options));
         }
         return contents;
     }
 
     @Override
-    public Optional<RowCounts> copyInto(Target target, Progress progress) {
-        Contents found = contents();
+    public Optional<RowCounts> copyInto(TransferTarget target, Progress progress) {
+        DumpContents found = contents();
         Roles roles = found.roles();
-        StoredSettings settings = found.settings(roles);
+        SourceSettings settings = found.settings(roles);
         settings.applyBeforeLoad(target, roles);
         found.jobs().ifPresent(jobs -> jobs.beforeLoad(target));
         try {
@@ -109,7 +109,7 @@ public final class FileSource implements Source {
     }
 
     @Override
-    public void finish(Target target) {
+    public void finish(TransferTarget target) {
         contents().roles().ownerInheritance().apply(target);
         // The user accepts other rows if the source's owner has passed all policies, and so have its views.
         if (!options.accepted().contains(Difference.OTHER_ROWS)) {
@@ -117,20 +117,20 @@ public final class FileSource implements Source {
         }
     }
 
-    private static void createSchemas(Target target, Set<String> names) throws SQLException {
+    private static void createSchemas(TransferTarget target, Set<String> names) throws SQLException {
         for (String name : names) {
             try (Connection connection = target.connect()) {
-                Sql.execute(
+                SmallQueries.execute(
                         connection,
                         "CREATE SCHEMA %1$s; GRANT USAGE ON SCHEMA %1$s TO PUBLIC".formatted(Quoting.identifier(name)));
             }
         }
     }
 
-    private void load(Target target, Roles roles, Progress progress) throws SQLException {
+    private void load(TransferTarget target, Roles roles, Progress progress) throws SQLException {
         roles.create(target);
         try (Connection connection = target.endpoint().connect(Map.of("preferQueryMode", "simple"));
-                Backlog backlog = new Backlog(target, progress)) {
+                LoadBacklog backlog = new LoadBacklog(target, progress)) {
             ScriptLoader loader = new ScriptLoader(connection, options, backlog);
             file.load(script -> {
                 loader.load(script, roles, progress);

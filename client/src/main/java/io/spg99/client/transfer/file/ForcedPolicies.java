@@ -1,9 +1,9 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.Findings;
+import io.spg99.client.transfer.CommonFindings;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.Roles;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ final class ForcedPolicies {
     private final Set<String> forced = new TreeSet<>();
     private final Set<String> byName = new HashSet<>();
 
-    void add(Statement statement) {
+    void add(DumpStatement statement) {
         if (statement.startsWith("ALTER TABLE")) {
             String table = statement.qualifiedName(statement.has(2, "ONLY") ? 3 : 2);
             NamedRoles.in(statement).forEach(owner -> owners.put(table, owner));
@@ -43,7 +43,7 @@ final class ForcedPolicies {
     }
 
     /** A dump has no attributes of roles, so only its name tells that an owner has passed all policies. */
-    List<Finding> findings(Optional<String> databaseOwner) {
+    List<ImportFinding> findings(Optional<String> databaseOwner) {
         List<String> hidden = new ArrayList<>();
         List<String> named = new ArrayList<>();
         for (String table : forced.stream().filter(enabled::contains).toList()) {
@@ -53,8 +53,8 @@ final class ForcedPolicies {
                 named.add(table);
             }
         }
-        List<Finding> findings = new ArrayList<>(Findings.hiddenRows(hidden));
-        findings.addAll(Findings.rowsByName(named));
+        List<ImportFinding> findings = new ArrayList<>(CommonFindings.hiddenRows(hidden));
+        findings.addAll(CommonFindings.rowsByName(named));
         return findings;
     }
 }

@@ -1,7 +1,7 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.Sql;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -31,8 +31,8 @@ final class LaggingSequences {
     /** @param areOfSource whether the file has set them, so that they lag at the source too and must stay as they are */
     static void settle(Connection target, boolean areOfSource, Progress progress) throws SQLException {
         List<String> corrections = new ArrayList<>();
-        for (String query : Sql.strings(target, QUERIES)) {
-            corrections.addAll(Sql.strings(target, query));
+        for (String query : SmallQueries.strings(target, QUERIES)) {
+            corrections.addAll(SmallQueries.strings(target, query));
         }
         if (corrections.isEmpty()) {
             return;
@@ -42,8 +42,8 @@ final class LaggingSequences {
                     + " row can get a value that exists. These statements correct that:");
         } else {
             // Several tables can share a sequence, and it must end after the highest value of all.
-            for (String query : Sql.strings(target, QUERIES)) {
-                Sql.inTransaction(target, Sql.strings(target, query));
+            for (String query : SmallQueries.strings(target, QUERIES)) {
+                SmallQueries.inTransaction(target, SmallQueries.strings(target, query));
             }
             progress.say("note (sequence): The file does not set its sequences, so these statements have done that:");
         }

@@ -1,11 +1,11 @@
 package io.spg99.client.transfer.file;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
-import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.dump.Statement;
-import io.spg99.gateway.wire.SqlSplitter.Kind;
+import io.spg99.client.transfer.ImportFinding;
+import io.spg99.client.transfer.dump.DumpStatement;
+import io.spg99.pgwire.SqlSplitter.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -68,16 +68,16 @@ final class MissingObjects {
     }
 
     /** Takes a statement that the load does not run. */
-    void addLeftOut(Statement statement) {
-        if (statement.startsWith("CREATE EXTENSION") && !Treatment.definesPlpgsql(statement)) {
+    void addLeftOut(DumpStatement statement) {
+        if (statement.startsWith("CREATE EXTENSION") && !StatementTreatment.definesPlpgsql(statement)) {
             reducedSchemas.add(schemaOf(statement));
         }
     }
 
     /** Takes a statement that the load runs. */
-    void add(Statement statement) {
+    void add(DumpStatement statement) {
         if (statement.startsWith("CREATE EXTENSION")) {
-            schemaOfExtension.put(Treatment.extension(statement).orElseThrow(), schemaOf(statement));
+            schemaOfExtension.put(StatementTreatment.extension(statement).orElseThrow(), schemaOf(statement));
         } else if (statement.isCopyFromStdin() || statement.startsWith("INSERT INTO")) {
             qualified(statement, statement.startsWith("COPY") ? 1 : 2)
                     .ifPresent(table -> needs.add(new Need(table, table, true)));
@@ -92,20 +92,21 @@ final class MissingObjects {
         }
     }
 
-    private static String schemaOf(Statement extension) {
+    private static String schemaOf(DumpStatement extension) {
         int schema = extension.indexOf("SCHEMA");
         return OWN_SCHEMAS.getOrDefault(
-                Treatment.extension(extension).orElseThrow(), schema < 0 ? "public" : extension.value(schema + 1));
+                StatementTreatment.extension(extension).orElseThrow(),
+                schema < 0 ? "public" : extension.value(schema + 1));
     }
 
-    private static Optional<Name> qualified(Statement statement, int index) {
+    private static Optional<Name> qualified(DumpStatement statement, int index) {
         return statement.has(index + 1, ".")
                 ? Optional.of(new Name(statement.value(index), statement.value(index + 2)))
                 : Optional.empty();
     }
 
     /** The keywords before the name count as names without a schema too, which hides no realistic object. */
-    private void addCreated(Statement statement) {
+    private void addCreated(DumpStatement statement) {
         for (int i = 1; statement.is(i, Kind.WORD) || statement.is(i, Kind.QUOTED_NAME); i++) {
             Optional<Name> name = qualified(statement, i);
             if (name.isPresent() || Stream.of("AS", "ON").anyMatch(statement.written(i)::equalsIgnoreCase)) {
@@ -116,7 +117,7 @@ final class MissingObjects {
         }
     }
 
-    private void addMentions(Statement statement) {
+    private void addMentions(DumpStatement statement) {
         if (reducedSchemas.isEmpty()) {
             return;
         }
@@ -149,7 +150,7 @@ final class MissingObjects {
     }
 
     /** The body of a function is a string, and is checked only when it runs. */
-    private static String withoutStrings(Statement statement) {
+    private static String withoutStrings(DumpStatement statement) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < statement.tokens().size(); i++) {
             if (!statement.is(i, Kind.STRING)) {
@@ -161,7 +162,7 @@ final class MissingObjects {
     }
 
     /** @param runsCode whether a statement runs code, which can create any object */
-    List<Finding> findings(boolean runsCode) {
+    List<ImportFinding> findings(boolean runsCode) {
         List<Need> certain = new ArrayList<>();
         List<Need> possible = new ArrayList<>();
         boolean onlyPlain = schemaOfExtension.keySet().stream().allMatch(SchemaUse::isPlain);
@@ -177,7 +178,7 @@ final class MissingObjects {
                 possible.add(need);
             }
         }
-        List<Finding> findings = new ArrayList<>(
+        List<ImportFinding> findings = new ArrayList<>(
                 about(certain, BLOCKER, "The file needs objects that it does not create, or that are left out"));
         findings.addAll(about(
                 possible,
@@ -198,14 +199,14 @@ final class MissingObjects {
                         && !(need.rows() && SchemaUse.isPlain(extension.getKey())));
     }
 
-    private static List<Finding> about(List<Need> needs, Finding.Severity severity, String message) {
+    private static List<ImportFinding> about(List<Need> needs, ImportFinding.Severity severity, String message) {
         List<String> schemas = needs.stream()
                 .map(need -> need.user().schema())
                 .filter(schema -> !schema.isEmpty() && !schema.equals("public"))
                 .distinct()
                 .sorted()
                 .toList();
-        return Finding.about(
+        return ImportFinding.about(
                 needs.stream().map(Need::text).toList(),
                 severity,
                 "object",

@@ -1,11 +1,11 @@
 package io.spg99.client.transfer.file;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
-import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.TargetFacts;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -64,7 +64,7 @@ final class MoneyText {
         }
     }
 
-    void addObject(Statement statement) {
+    void addObject(DumpStatement statement) {
         int table = statement.indexOf("TABLE");
         if (statement.startsWith("CREATE") && table > 0 && statement.text().contains("money")) {
             columns.put(
@@ -76,7 +76,7 @@ final class MoneyText {
         }
     }
 
-    Sample sampleOf(Statement copy) {
+    Sample sampleOf(DumpStatement copy) {
         Map<Integer, String> fields = new HashMap<>();
         String table = copy.qualifiedName(1);
         int last = copy.tokens().size() - 1;
@@ -94,12 +94,12 @@ final class MoneyText {
     }
 
     /** @param stored the lc_monetary that the dump stores for its database, under which it is then loaded */
-    List<Finding> findings(Optional<String> stored, TargetFacts target) {
+    List<ImportFinding> findings(Optional<String> stored, TargetFacts target) {
         Optional<String> locale = stored.filter(name -> !name.matches("C(\\..*)?|POSIX"));
         if (locale.filter(target::hasLocale).isPresent()) {
             return List.of();
         }
-        return Finding.about(
+        return ImportFinding.about(
                 foreign,
                 locale.isEmpty() || target.isKnown() ? BLOCKER : WARNING,
                 "setting",

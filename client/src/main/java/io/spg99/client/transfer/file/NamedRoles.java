@@ -1,7 +1,7 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.dump.Statement;
-import io.spg99.gateway.wire.SqlSplitter.Kind;
+import io.spg99.client.transfer.dump.DumpStatement;
+import io.spg99.pgwire.SqlSplitter.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,9 +11,9 @@ final class NamedRoles {
 
     private NamedRoles() {}
 
-    static List<String> in(Statement statement) {
+    static List<String> in(DumpStatement statement) {
         List<String> roles = new ArrayList<>();
-        if (Treatment.isPrivilege(statement)) {
+        if (StatementTreatment.isPrivilege(statement)) {
             Stream.of("FOR ROLE", statement.contains("REVOKE") ? "FROM" : "TO", "GRANTED BY")
                     .forEach(words -> roles.addAll(after(statement, words)));
         } else if (statement.startsWith("ALTER ROLE")) {
@@ -34,13 +34,13 @@ final class NamedRoles {
         return roles;
     }
 
-    private static List<String> after(Statement statement, String words) {
+    private static List<String> after(DumpStatement statement, String words) {
         int index = statement.indexOf(words);
         return index < 0 ? List.of() : from(statement, index + words.split(" ", -1).length);
     }
 
     /** Reads a list with commas. */
-    private static List<String> from(Statement statement, int first) {
+    private static List<String> from(DumpStatement statement, int first) {
         List<String> roles = new ArrayList<>();
         for (int i = first; i == first || statement.has(i - 1, ","); i += 2) {
             boolean keyword = statement.is(i, Kind.WORD)

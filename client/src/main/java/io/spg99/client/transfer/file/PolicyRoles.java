@@ -1,6 +1,6 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +19,7 @@ final class PolicyRoles {
     private final Map<String, String> tableOwners = new HashMap<>();
     private final Set<Use> uses = new HashSet<>();
 
-    void add(Statement statement) {
+    void add(DumpStatement statement) {
         if (statement.startsWith("ALTER TABLE")) {
             NamedRoles.in(statement).forEach(owner -> tableOwners.put(statement.qualifiedName(2), owner));
         } else if (statement.startsWith("CREATE POLICY")) {

@@ -1,12 +1,12 @@
 package io.spg99.client.transfer.file;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.NOTE;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.NOTE;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
-import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.TargetFacts;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -36,8 +36,10 @@ final class SchemaUse {
     /** Whether a statement runs code, which can create any schema. */
     private boolean runsCode;
 
-    void add(Statement statement) {
-        Treatment.extension(statement).map(MissingObjects.OWN_SCHEMAS::get).ifPresent(created::add);
+    void add(DumpStatement statement) {
+        StatementTreatment.extension(statement)
+                .map(MissingObjects.OWN_SCHEMAS::get)
+                .ifPresent(created::add);
         if (statement.startsWith("CREATE SCHEMA")) {
             int name = statement.has(2, "IF NOT EXISTS") ? 5 : 2;
             created.add(statement.value(statement.has(name, "AUTHORIZATION") ? name + 1 : name));
@@ -81,7 +83,7 @@ final class SchemaUse {
     }
 
     /** The body of a function is checked only when it runs. */
-    private static boolean isDefinition(Statement statement) {
+    private static boolean isDefinition(DumpStatement statement) {
         int kind = statement.has(1, "OR REPLACE") ? 3 : 1;
         return (statement.startsWith("CREATE") || statement.startsWith("ALTER TABLE"))
                 && !statement.has(kind, "FUNCTION")
@@ -98,9 +100,9 @@ final class SchemaUse {
     }
 
     /** @param extensions those that the dump creates; one outside PostgreSQL's own can bring a schema */
-    List<Finding> findings(List<String> extensions) {
+    List<ImportFinding> findings(List<String> extensions) {
         boolean certain = !runsCode && extensions.stream().allMatch(SchemaUse::isPlain);
-        List<Finding> findings = new ArrayList<>(Finding.about(
+        List<ImportFinding> findings = new ArrayList<>(ImportFinding.about(
                 used.stream()
                         .filter(name -> isMissing(name) && !ofExtensions.contains(name))
                         .toList(),
@@ -108,7 +110,7 @@ final class SchemaUse {
                 "schema",
                 "The file uses these schemas, but does not create them, or they are excluded",
                 "Make a dump that includes them. With Supabase's command, add --schema public,auth."));
-        findings.addAll(Finding.about(
+        findings.addAll(ImportFinding.about(
                 ofExtensionsOnly(), NOTE, "schema", "These schemas are created for the file's extensions", ""));
         return findings;
     }

@@ -1,9 +1,9 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.ClientPrograms;
-import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.TransferFailure;
-import io.spg99.client.transfer.WorkDirectory;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.ClientPrograms;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.postgres.WorkDirectory;
 import io.spg99.client.transfer.dump.BadDump;
 import io.spg99.client.transfer.dump.CountedStream;
 import io.spg99.client.transfer.dump.DumpFile;

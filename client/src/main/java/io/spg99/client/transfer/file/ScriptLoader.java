@@ -1,17 +1,17 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.FunctionPaths;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Privileges;
-import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Restore;
 import io.spg99.client.transfer.Roles;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.StoredSettings;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.SourceSettings;
 import io.spg99.client.transfer.dump.BadDump;
 import io.spg99.client.transfer.dump.DumpScript;
-import io.spg99.client.transfer.dump.Statement;
+import io.spg99.client.transfer.dump.DumpStatement;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -43,8 +43,8 @@ final class ScriptLoader {
     private final ImportOptions options;
     private final Privileges privileges;
     private final BooleanSupplier tooFarAhead;
-    private final List<Statement> inserts = new ArrayList<>();
-    private final List<Statement> last = new ArrayList<>();
+    private final List<DumpStatement> inserts = new ArrayList<>();
+    private final List<DumpStatement> last = new ArrayList<>();
     private boolean hasNewFunctions;
     private boolean hasNewObjects;
     private int sessions = 1;
@@ -65,32 +65,32 @@ final class ScriptLoader {
 
     /** A script that connects again expects the settings of a new session. */
     private void beginSession() throws SQLException {
-        Sql.execute(connection, "RESET ROLE; RESET ALL; SET standard_conforming_strings = on");
-        Sql.useBuiltInNames(connection);
+        SmallQueries.execute(connection, "RESET ROLE; RESET ALL; SET standard_conforming_strings = on");
+        SmallQueries.useBuiltInNames(connection);
         useStored("timezone", "UTC");
         // The driver reads only dates in the ISO style, so only their order is taken.
         String style =
-                StoredSettings.ofOwner(connection, "datestyle").orElse("").toLowerCase(Locale.ROOT);
-        Sql.execute(
+                SourceSettings.ofOwner(connection, "datestyle").orElse("").toLowerCase(Locale.ROOT);
+        SmallQueries.execute(
                 connection,
                 "SET datestyle = ISO, "
                         + (style.contains("ymd") ? "YMD" : style.matches(".*(dmy|german|\\beuro).*") ? "DMY" : "MDY"));
-        Sql.execute(connection, "RESET search_path");
+        SmallQueries.execute(connection, "RESET search_path");
     }
 
     /** The driver begins with this machine's time zone, and a stored value can name what the dump has since created. */
     private void useStored(String name, String otherwise) throws SQLException {
-        String value = StoredSettings.ofOwner(connection, name).orElse(otherwise);
-        Sql.text(connection, "SELECT pg_catalog.set_config(?, ?, false)", name, value);
+        String value = SourceSettings.ofOwner(connection, name).orElse(otherwise);
+        SmallQueries.text(connection, "SELECT pg_catalog.set_config(?, ?, false)", name, value);
     }
 
     /** Runs all statements but those for {@link #finish} and those about the database itself. */
     void load(DumpScript script, Roles roles, Progress progress) throws IOException {
-        for (Optional<Statement> next = script.next(); next.isPresent(); next = script.next()) {
-            Statement statement = next.get();
-            Treatment treatment = Treatment.of(statement, options);
+        for (Optional<DumpStatement> next = script.next(); next.isPresent(); next = script.next()) {
+            DumpStatement statement = next.get();
+            StatementTreatment treatment = StatementTreatment.of(statement, options);
             awaitSnapshots();
-            if (treatment != Treatment.INSERT || insertChars >= BATCH_CHARS || script.sessions() != sessions) {
+            if (treatment != StatementTreatment.INSERT || insertChars >= BATCH_CHARS || script.sessions() != sessions) {
                 sendInserts();
             }
             if (script.sessions() != sessions) {
@@ -99,7 +99,7 @@ final class ScriptLoader {
             }
             lendPaths(statement, treatment);
             switch (treatment) {
-                case RUN -> run(statement, Treatment.sql(statement, roles));
+                case RUN -> run(statement, StatementTreatment.sql(statement, roles));
                 case COPY -> copy(statement, script);
                 case INSERT -> {
                     inserts.add(statement);
@@ -117,7 +117,7 @@ final class ScriptLoader {
         privileges.report(progress);
     }
 
-    private void connectAgain(Statement next) throws BadDump {
+    private void connectAgain(DumpStatement next) throws BadDump {
         if (!isOutsideTransaction()) {
             throw BadDump.at(next.line(), "the \\connect before this line is in a transaction: a BEGIN has no COMMIT");
         }
@@ -129,13 +129,15 @@ final class ScriptLoader {
     }
 
     /** A table's definition can run a function, and so can its rows. By then the function can name further tables. */
-    private void lendPaths(Statement statement, Treatment treatment) throws BadDump {
-        boolean rows = treatment == Treatment.COPY || treatment == Treatment.INSERT || treatment == Treatment.LAST;
+    private void lendPaths(DumpStatement statement, StatementTreatment treatment) throws BadDump {
+        boolean rows = treatment == StatementTreatment.COPY
+                || treatment == StatementTreatment.INSERT
+                || treatment == StatementTreatment.LAST;
         boolean table = statement.startsWith("CREATE") && (statement.has(1, "TABLE") || statement.contains("INDEX"));
         try {
             // A script that does not empty the path, as pg_dump does, runs its functions as under psql.
             if ((rows ? hasNewObjects : table && hasNewFunctions)
-                    && Sql.text(connection, "SHOW search_path").matches("(\"\")?")) {
+                    && SmallQueries.text(connection, "SHOW search_path").matches("(\"\")?")) {
                 FunctionPaths.lend(connection);
             }
         } catch (SQLException e) {
@@ -148,17 +150,17 @@ final class ScriptLoader {
 
     /** Call it when the roles are mapped. */
     void finish() throws SQLException, BadDump {
-        Sql.execute(connection, "RESET ROLE");
-        String scriptsPath = Sql.text(connection, "SHOW search_path");
-        Sql.useBuiltInNames(connection);
+        SmallQueries.execute(connection, "RESET ROLE");
+        String scriptsPath = SmallQueries.text(connection, "SHOW search_path");
+        SmallQueries.useBuiltInNames(connection);
         useStored("default_text_search_config", "pg_catalog.english");
         Restore.withoutForcedPolicies(connection, () -> {
             try {
-                Sql.text(connection, "SELECT set_config('search_path', ?, false)", scriptsPath);
+                SmallQueries.text(connection, "SELECT set_config('search_path', ?, false)", scriptsPath);
             } catch (SQLException e) {
                 throw TransferFailure.of("cannot restore the script's search_path", e);
             }
-            for (Statement statement : last) {
+            for (DumpStatement statement : last) {
                 run(statement, statement.text());
             }
         });
@@ -177,15 +179,15 @@ final class ScriptLoader {
         return connection.getTransactionState() == TransactionState.IDLE;
     }
 
-    private void run(Statement statement, String sql) throws BadDump {
+    private void run(DumpStatement statement, String sql) throws BadDump {
         try {
-            Sql.execute(connection, sql);
+            SmallQueries.execute(connection, sql);
         } catch (SQLException e) {
             throw failed(statement.line(), statement, e);
         }
     }
 
-    private void grant(Statement statement) throws BadDump {
+    private void grant(DumpStatement statement) throws BadDump {
         // An error that was passed over would roll back the file's transaction unnoticed.
         if (!isOutsideTransaction()) {
             run(statement, statement.text());
@@ -203,11 +205,12 @@ final class ScriptLoader {
             return;
         }
         try {
-            Sql.execute(connection, inserts.stream().map(Statement::text).collect(Collectors.joining(";")));
+            SmallQueries.execute(
+                    connection, inserts.stream().map(DumpStatement::text).collect(Collectors.joining(";")));
         } catch (SQLException e) {
             // They were rolled back together, so running them one by one finds the line.
             if (isOutsideTransaction()) {
-                for (Statement insert : inserts) {
+                for (DumpStatement insert : inserts) {
                     run(insert, insert.text());
                 }
             }
@@ -218,7 +221,7 @@ final class ScriptLoader {
         insertChars = 0;
     }
 
-    private void copy(Statement statement, DumpScript script) throws IOException {
+    private void copy(DumpStatement statement, DumpScript script) throws IOException {
         try {
             CopyIn copy = connection.getCopyAPI().copyIn(statement.text());
             script.copyRows((bytes, offset, length) -> {
@@ -232,7 +235,7 @@ final class ScriptLoader {
         }
     }
 
-    private static BadDump failed(long line, Statement statement, SQLException e) {
+    private static BadDump failed(long line, DumpStatement statement, SQLException e) {
         return BadDump.at(line, statement.keywords() + " failed: " + TransferFailure.reason(e));
     }
 }

@@ -1,7 +1,7 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.client.postgres.SmallQueries;
 import io.spg99.client.transfer.ImportOptions;
-import io.spg99.client.transfer.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -12,11 +12,11 @@ final class CatalogSchema {
 
     private CatalogSchema() {}
 
-    static Schema of(Connection source, ImportOptions options) throws SQLException {
+    static SourceSchema of(Connection source, ImportOptions options) throws SQLException {
         Map<String, String> hashes = new TreeMap<>();
-        Sql.list(source, query(options), row -> Map.entry(row.getString(1), row.getString(2)))
+        SmallQueries.list(source, query(options), row -> Map.entry(row.getString(1), row.getString(2)))
                 .forEach(object -> hashes.put(object.getKey(), object.getValue()));
-        return new Schema(hashes);
+        return new SourceSchema(hashes);
     }
 
     /**
@@ -61,7 +61,7 @@ final class CatalogSchema {
                 UNION ALL SELECT 'extension ' || extname, '' FROM pg_extension
             ) objects (object, definition) GROUP BY object""".formatted(
                         options.copiedSchema(),
-                        Sql.outsideExtensions("pg_class", "c.oid"),
-                        Sql.outsideExtensions("pg_proc", "p.oid"));
+                        SmallQueries.outsideExtensions("pg_class", "c.oid"),
+                        SmallQueries.outsideExtensions("pg_proc", "p.oid"));
     }
 }

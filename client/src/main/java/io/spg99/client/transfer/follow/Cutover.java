@@ -1,14 +1,14 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.AtExit;
-import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.Progress;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.AtExit;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.Roles;
-import io.spg99.client.transfer.RolesAndSettings;
-import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Table;
-import io.spg99.client.transfer.Target;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.TransferTarget;
+import io.spg99.client.transfer.server.RolesAndSettings;
 import io.spg99.settings.Plural;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -23,21 +23,22 @@ import java.util.Optional;
 /** The comparisons of a cutover, and what it then writes to the new database before that opens. */
 final class Cutover {
 
-    private final Target target;
+    private final TransferTarget target;
     private final Subscription subscription;
-    private final Link link;
+    private final SourceLink link;
     private final Progress progress;
     private final List<Table> tables;
-    private Notes notes;
+    private ImportNotes notes;
 
-    Cutover(Target target, Subscription subscription, Link link, Notes notes, Progress progress) throws SQLException {
+    Cutover(TransferTarget target, Subscription subscription, SourceLink link, ImportNotes notes, Progress progress)
+            throws SQLException {
         this.target = target;
         this.subscription = subscription;
         this.link = link;
         this.notes = notes;
         this.progress = progress;
-        this.tables =
-                link.publishedTables(Sql.number(subscription.connection(), "SELECT count(*) FROM pg_subscription_rel"));
+        this.tables = link.publishedTables(
+                SmallQueries.number(subscription.connection(), "SELECT count(*) FROM pg_subscription_rel"));
     }
 
     /** Compares the schema and the contents while the source is in use, and returns the number of tables. */
@@ -48,7 +49,7 @@ final class Cutover {
             throw new TransferFailure(
                     ("too many rows of %s were being written to compare them, and all other tables are"
                                     + " equal. Repeat the check when fewer rows change, or let the cutover compare them in its pause")
-                            .formatted(Finding.some(undecided)));
+                            .formatted(ImportFinding.some(undecided)));
         }
         return tables.stream().map(Table::root).distinct().count();
     }
@@ -81,14 +82,14 @@ final class Cutover {
                     "there is no cutover, because later writes to the source would be lost. " + obstacle.get());
         }
         Connection here = subscription.connection();
-        if (new QuietSource(link, here, Deadline.after(limit), ignoredRoles).isInUse()) {
+        if (new QuietSource(link, here, FollowDeadline.after(limit), ignoredRoles).isInUse()) {
             List<String> undecided = compareInUse();
             if (!undecided.isEmpty()) {
                 progress.say("These tables are written too much to be compared now, so the pause will compare them: "
-                        + Finding.some(undecided) + ".");
+                        + ImportFinding.some(undecided) + ".");
             }
         }
-        int sequences = completeOrReopen(new QuietSource(link, here, Deadline.after(limit), ignoredRoles));
+        int sequences = completeOrReopen(new QuietSource(link, here, FollowDeadline.after(limit), ignoredRoles));
         // If this fails, it may have taken effect all the same, so the source stays read-only.
         target.finish();
         progress.say(String.format(
@@ -134,7 +135,7 @@ final class Cutover {
         renewed.addAll(
                 new StaleViews(link, target.endpoint(), subscription, notes, roles.ownerInheritance()).refresh());
         if (!renewed.isEmpty()) {
-            progress.say("These tables and materialized views have been renewed: " + Finding.some(renewed) + ".");
+            progress.say("These tables and materialized views have been renewed: " + ImportFinding.some(renewed) + ".");
         }
         quiet.requireNoNewClients();
         subscription.pause(notes, roles.ownerInheritance());
@@ -147,7 +148,7 @@ final class Cutover {
         Map<String, String> known = notes.baseline().rolesAndSettings();
         return now.changesSince(
                 known.isEmpty() ? RolesAndSettings.unknownHashes(subscription.connection()) : known,
-                Link.howToGiveUp(target.name()));
+                SourceLink.howToGiveUp(target.name()));
     }
 
     private void update(RolesAndSettings now) throws SQLException {
@@ -160,10 +161,10 @@ final class Cutover {
         changes.forEach(part -> unknown.put(part, ""));
         remember(notes.baseline().withRolesAndSettings(unknown));
         now.update(target, changes, progress);
-        progress.say("These have been brought up to date with the source: " + Finding.some(changes) + ".");
+        progress.say("These have been brought up to date with the source: " + ImportFinding.some(changes) + ".");
     }
 
-    private void remember(Baseline baseline) throws SQLException {
+    private void remember(SourceBaseline baseline) throws SQLException {
         if (!baseline.equals(notes.baseline())) {
             notes = notes.with(baseline);
             subscription.store(notes);

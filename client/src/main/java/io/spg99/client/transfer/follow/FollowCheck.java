@@ -1,15 +1,15 @@
 package io.spg99.client.transfer.follow;
 
-import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
-import static io.spg99.client.transfer.Finding.Severity.NOTE;
-import static io.spg99.client.transfer.Finding.Severity.WARNING;
+import static io.spg99.client.transfer.ImportFinding.Severity.BLOCKER;
+import static io.spg99.client.transfer.ImportFinding.Severity.NOTE;
+import static io.spg99.client.transfer.ImportFinding.Severity.WARNING;
 
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Finding;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.MajorVersions;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.ImportOptions;
-import io.spg99.client.transfer.PostgresVersions;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class FollowCheck {
     private final Connection connection;
     private final Endpoint source;
     private final ImportOptions options;
-    private final List<Finding> findings = new ArrayList<>();
+    private final List<ImportFinding> findings = new ArrayList<>();
 
     private FollowCheck(Connection connection, Endpoint source, ImportOptions options) {
         this.connection = connection;
@@ -46,7 +46,7 @@ final class FollowCheck {
     }
 
     /** @param refusal why the platform's operator does not allow the source's address */
-    static List<Finding> run(Endpoint source, ImportOptions options, Optional<String> refusal) {
+    static List<ImportFinding> run(Endpoint source, ImportOptions options, Optional<String> refusal) {
         try (Connection connection = source.connect()) {
             FollowCheck check = new FollowCheck(connection, source, options);
             refusal.ifPresent(reason -> check.block("address", "The platform cannot follow it: " + reason + ".", ""));
@@ -63,12 +63,14 @@ final class FollowCheck {
 
     /** Returns the names of the copied relations {@code c} that meet a condition. */
     static List<String> relations(Connection source, ImportOptions options, String condition) throws SQLException {
-        return Sql.strings(
+        return SmallQueries.strings(
                 source,
                 "SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
                         + " WHERE %s AND %s AND %s ORDER BY 1"
                                 .formatted(
-                                        options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"), condition));
+                                        options.copiedSchema(),
+                                        SmallQueries.outsideExtensions("pg_class", "c.oid"),
+                                        condition));
     }
 
     private void login() {
@@ -91,25 +93,25 @@ final class FollowCheck {
     }
 
     private void server() throws SQLException {
-        String level = Sql.text(connection, "SELECT current_setting('wal_level')");
+        String level = SmallQueries.text(connection, "SELECT current_setting('wal_level')");
         if (!level.equals("logical")) {
             block(
                     "wal_level",
                     "The source has wal_level = %s, and following needs logical.".formatted(level),
                     "Set wal_level = logical (on RDS, rds.logical_replication = 1), and restart the source.");
         }
-        if (Sql.number(connection, "SELECT pg_is_in_recovery()::int") == 1) {
+        if (SmallQueries.number(connection, "SELECT pg_is_in_recovery()::int") == 1) {
             block("access", "The source is a standby, which cannot create a publication.", "Name its primary.");
         }
         String free = "SELECT current_setting('max_replication_slots')::int - count(*) FROM pg_replication_slots";
-        if (Sql.number(connection, free) < SLOTS_NEEDED) {
+        if (SmallQueries.number(connection, free) < SLOTS_NEEDED) {
             block(
                     "slot",
                     "The source has fewer than %d free replication slots.".formatted(SLOTS_NEEDED),
                     "Raise max_replication_slots, or drop slots that nothing reads.");
         }
-        findings.addAll(Finding.about(
-                Sql.strings(
+        findings.addAll(ImportFinding.about(
+                SmallQueries.strings(
                         connection,
                         "SELECT slot_name FROM pg_replication_slots WHERE starts_with(slot_name, ?) AND NOT active",
                         SourceObjects.PREFIX),
@@ -129,12 +131,12 @@ final class FollowCheck {
                     "The source refuses a replication connection: " + e.getMessage() + ".",
                     "The role needs REPLICATION (on RDS, rds_replication), and max_wal_senders must have room.");
         }
-        if (Sql.number(connection, "SELECT has_database_privilege(current_database(), 'CREATE')::int") == 0) {
+        if (SmallQueries.number(connection, "SELECT has_database_privilege(current_database(), 'CREATE')::int") == 0) {
             block("privilege", "The role may not create a publication.", "Grant it CREATE on the source's database.");
         }
         ReadOnlySource.obstacle(connection)
-                .ifPresent(advice -> findings.add(
-                        new Finding(WARNING, "privilege", "The role does not own the source's database.", advice)));
+                .ifPresent(advice -> findings.add(new ImportFinding(
+                        WARNING, "privilege", "The role does not own the source's database.", advice)));
         about(
                 PUBLISHED + " AND NOT pg_has_role(c.relowner, 'USAGE')",
                 BLOCKER,
@@ -162,7 +164,7 @@ final class FollowCheck {
                 "These tables have no primary key and a column that cannot be compared, such as json, so an update or a"
                         + " delete in them ends the following",
                 "Add a primary key, unless rows are only inserted.");
-        if (connection.getMetaData().getDatabaseMajorVersion() >= PostgresVersions.REFUSES_GENERATED_IDENTITY) {
+        if (connection.getMetaData().getDatabaseMajorVersion() >= MajorVersions.REFUSES_GENERATED_IDENTITY) {
             about(
                     PUBLISHED + " AND EXISTS (" + COLUMN + " AND attgenerated <> '' AND (c.relreplident = 'f' OR EXISTS"
                             + " (SELECT FROM pg_index i WHERE " + IDENTITY + " AND attnum = ANY (i.indkey))))",
@@ -181,8 +183,9 @@ final class FollowCheck {
                 "follow",
                 "Replication does not carry these unlogged tables and materialized views, so the cutover renews them",
                 "Large ones lengthen its pause.");
-        if (Sql.number(connection, "SELECT count(*) FROM (SELECT FROM pg_largeobject_metadata LIMIT 1) found") > 0) {
-            findings.add(new Finding(
+        if (SmallQueries.number(connection, "SELECT count(*) FROM (SELECT FROM pg_largeobject_metadata LIMIT 1) found")
+                > 0) {
+            findings.add(new ImportFinding(
                     WARNING,
                     "follow",
                     "Large objects are copied once, and the cutover is refused if they have changed since.",
@@ -190,12 +193,13 @@ final class FollowCheck {
         }
     }
 
-    private void about(String condition, Finding.Severity severity, String kind, String message, String advice)
+    private void about(String condition, ImportFinding.Severity severity, String kind, String message, String advice)
             throws SQLException {
-        findings.addAll(Finding.about(relations(connection, options, condition), severity, kind, message, advice));
+        findings.addAll(
+                ImportFinding.about(relations(connection, options, condition), severity, kind, message, advice));
     }
 
     private void block(String kind, String message, String advice) {
-        findings.add(new Finding(BLOCKER, kind, message, advice));
+        findings.add(new ImportFinding(BLOCKER, kind, message, advice));
     }
 }

@@ -1,10 +1,10 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Platform;
-import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.Target;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.transfer.ImportPlatform;
+import io.spg99.client.transfer.TransferTarget;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -19,22 +19,23 @@ import java.util.Optional;
  */
 public final class Following {
 
-    private final Platform platform;
-    private final Platform.Database database;
+    private final ImportPlatform platform;
+    private final ImportPlatform.Database database;
     private final SourceObjects objects;
     private final Optional<Endpoint> given;
     private final Map<String, String> environment;
     private final Progress progress;
 
     private interface Work<T> {
-        T run(Target target, Subscription subscription, Link link, Notes notes) throws SQLException;
+        T run(TransferTarget target, Subscription subscription, SourceLink link, ImportNotes notes) throws SQLException;
     }
 
     /**
      * @param given replaces the connection string that the subscription has, for this command's own connections
      * @param environment in which PostgreSQL's programs are found
      */
-    public Following(Platform platform, Optional<Endpoint> given, Map<String, String> environment, Progress progress) {
+    public Following(
+            ImportPlatform platform, Optional<Endpoint> given, Map<String, String> environment, Progress progress) {
         this.environment = environment;
         this.platform = platform;
         this.database =
@@ -49,7 +50,7 @@ public final class Following {
         try {
             return whileFollowing((target, subscription, link, notes) -> {
                 link.requireSameSchema();
-                link.await(link.slot().end(), Deadline.never());
+                link.await(link.slot().end(), FollowDeadline.never());
                 return link.slot().lag();
             });
         } catch (SQLException e) {
@@ -59,7 +60,7 @@ public final class Following {
 
     /** Fails if a cutover would, or if a table cannot be compared. Returns the number of tables. The source may be in use. */
     public long compare() {
-        if (!database.status().equals(Optional.of(Target.FOLLOWING))) {
+        if (!database.status().equals(Optional.of(TransferTarget.FOLLOWING))) {
             throw new TransferFailure(platform.name() + " is not following a source");
         }
         try {
@@ -79,7 +80,7 @@ public final class Following {
         try {
             if (database.status().isEmpty()) {
                 finishCleanup();
-            } else if (database.status().get().equals(Target.FOLLOWING)) {
+            } else if (database.status().get().equals(TransferTarget.FOLLOWING)) {
                 whileFollowing((target, subscription, link, notes) -> {
                             new Cutover(target, subscription, link, notes, progress).run(limit, ignoredRoles);
                             platform.turnOnJobs(progress);
@@ -96,13 +97,13 @@ public final class Following {
     }
 
     private <T> T whileFollowing(Work<T> work) throws SQLException {
-        try (Target target = Target.open(platform);
+        try (TransferTarget target = TransferTarget.open(platform);
                 Subscription subscription = new Subscription(target.endpoint(), objects)) {
             Endpoint stored = requireSource(subscription);
             Endpoint source = given.orElse(stored);
-            Notes notes = subscription.notes();
+            ImportNotes notes = subscription.notes();
             subscription.resume(notes);
-            try (Link link = new Link(platform.name(), source, objects, notes, environment, progress)) {
+            try (SourceLink link = new SourceLink(platform.name(), source, objects, notes, environment, progress)) {
                 // This password has just worked. The address stays, because the platform may need another than this
                 // machine.
                 if (source.user().equals(stored.user())
@@ -131,11 +132,11 @@ public final class Following {
 
     /** Marks the import as failed and cleans the source. Returns what the user must still do there, if anything. */
     public Optional<String> giveUp() {
-        if (database.status().equals(Optional.of(Target.RUNNING))) {
+        if (database.status().equals(Optional.of(TransferTarget.RUNNING))) {
             throw new TransferFailure("the import into %s is still copying: stop that command, which cleans the source"
                     .formatted(platform.name()));
         }
-        try (Target target = Target.open(platform)) {
+        try (TransferTarget target = TransferTarget.open(platform)) {
             target.fail("the import was given up");
             try (Subscription subscription = new Subscription(target.endpoint(), objects)) {
                 (given.isPresent() ? given : subscription.source())
@@ -170,6 +171,6 @@ public final class Following {
         return subscription
                 .source()
                 .orElseThrow(() -> new TransferFailure("%s has lost its subscription, so changes are missing: %s"
-                        .formatted(platform.name(), Link.howToGiveUp(platform.name()))));
+                        .formatted(platform.name(), SourceLink.howToGiveUp(platform.name()))));
     }
 }

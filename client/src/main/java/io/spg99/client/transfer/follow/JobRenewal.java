@@ -1,13 +1,13 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.CentralJobs;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.ImportOptions;
-import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.SourceJobs;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.Target;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.TransferTarget;
+import io.spg99.client.transfer.server.CentralJobs;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -20,13 +20,19 @@ final class JobRenewal {
 
     private JobRenewal() {}
 
-    static void run(Link link, Target target, Connection here, ImportOptions options, Roles roles, Progress progress)
+    static void run(
+            SourceLink link,
+            TransferTarget target,
+            Connection here,
+            ImportOptions options,
+            Roles roles,
+            Progress progress)
             throws SQLException {
         if (!SourceJobs.areCopied(options)) {
             return;
         }
-        boolean hasArrived = Sql.number(here, HAS_EXTENSION, SourceJobs.EXTENSION) > 0;
-        if (Sql.number(link.source(), HAS_EXTENSION, SourceJobs.EXTENSION) == 0) {
+        boolean hasArrived = SmallQueries.number(here, HAS_EXTENSION, SourceJobs.EXTENSION) > 0;
+        if (SmallQueries.number(link.source(), HAS_EXTENSION, SourceJobs.EXTENSION) == 0) {
             renewCentral(
                     CentralJobs.of(link.source(), link.endpoint(), options), hasArrived, here, target, roles, progress);
         } else if (hasArrived) {
@@ -34,7 +40,7 @@ final class JobRenewal {
             ImportOptions ofJobs = new ImportOptions(
                     1,
                     options.excludedSchemas(),
-                    Sql.strings(
+                    SmallQueries.strings(
                             link.source(), "SELECT extname FROM pg_extension WHERE extname <> ?", SourceJobs.EXTENSION),
                     true,
                     Set.of());
@@ -52,12 +58,17 @@ final class JobRenewal {
     }
 
     private static void renewCentral(
-            CentralJobs jobs, boolean hasArrived, Connection here, Target target, Roles roles, Progress progress)
+            CentralJobs jobs,
+            boolean hasArrived,
+            Connection here,
+            TransferTarget target,
+            Roles roles,
+            Progress progress)
             throws SQLException {
         if (hasArrived && !jobs.rows().isEmpty()) {
             jobs.load(target, roles, progress);
         } else if (hasArrived && jobs.findings().isEmpty()) {
-            Sql.inTransaction(here, List.of("DELETE FROM cron.job"));
+            SmallQueries.inTransaction(here, List.of("DELETE FROM cron.job"));
         } else if (!jobs.rows().isEmpty()) {
             // Nothing tells whether the import has excluded the extension.
             progress.say("warning (job): The import has copied no jobs of pg_cron, so those that the source keeps for"

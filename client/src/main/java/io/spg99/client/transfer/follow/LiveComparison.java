@@ -1,12 +1,12 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.Background;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.BackgroundWork;
+import io.spg99.client.postgres.SmallQueries;
 import io.spg99.client.transfer.Checksum;
-import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Table;
-import io.spg99.client.transfer.Target;
-import io.spg99.client.transfer.follow.Buckets.Verdict;
+import io.spg99.client.transfer.TransferTarget;
+import io.spg99.client.transfer.follow.RowBuckets.Verdict;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -27,11 +27,11 @@ import java.util.stream.Collectors;
  * recognizes the rows that it has written in that moment by their xmin, and the target those that it then replaces by
  * their xmax. The rows are spread over many buckets by their hash, and a bucket with such a row is not compared. A
  * wrong value changes two buckets, so it hides only if both have such a row. A bulk update can put one into every
- * bucket, so {@link Buckets} requires a least coverage.
+ * bucket, so {@link RowBuckets} requires a least coverage.
  *
  * @param here a session of the target in auto-commit mode
  */
-record LiveComparison(Link link, Target target, Connection here) {
+record LiveComparison(SourceLink link, TransferTarget target, Connection here) {
 
     /** A subtransaction's ID is above its parent's, so the oldest transaction that has ended is a lower bound. */
     private static final String OLDEST_ENDED = """
@@ -77,26 +77,29 @@ record LiveComparison(Link link, Target target, Connection here) {
         Checksum method = Checksum.forSource(link.source());
         try (Connection copy = target.connect();
                 Connection source = link.endpoint().connect()) {
-            String earlier = Sql.text(link.source(), "SELECT txid_current_snapshot()::text");
-            link.catchUp(Deadline.never());
+            String earlier = SmallQueries.text(link.source(), "SELECT txid_current_snapshot()::text");
+            link.catchUp(FollowDeadline.never());
             begin(copy);
-            long firstApplied = Sql.number(copy, "SELECT txid_snapshot_xmin(txid_current_snapshot())");
+            long firstApplied = SmallQueries.number(copy, "SELECT txid_snapshot_xmin(txid_current_snapshot())");
             begin(source);
             Side there = new Side(
-                    source, "xmin", Sql.number(source, OLDEST_ENDED, earlier), Sql.number(source, NEXT_TRANSACTION));
-            link.catchUp(Deadline.never());
+                    source,
+                    "xmin",
+                    SmallQueries.number(source, OLDEST_ENDED, earlier),
+                    SmallQueries.number(source, NEXT_TRANSACTION));
+            link.catchUp(FollowDeadline.never());
             return compare(
                     tables,
                     method,
                     there,
-                    new Side(copy, "xmax", firstApplied, Sql.number(here, NEXT_TRANSACTION)),
+                    new Side(copy, "xmax", firstApplied, SmallQueries.number(here, NEXT_TRANSACTION)),
                     progress);
         }
     }
 
     private static void begin(Connection connection) throws SQLException {
         connection.setAutoCommit(false);
-        Sql.execute(
+        SmallQueries.execute(
                 connection, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY; SET LOCAL work_mem = '32MB'");
     }
 
@@ -112,8 +115,8 @@ record LiveComparison(Link link, Target target, Connection here) {
                         done::get)
                 .during(() -> {
                     for (List<Table> parts : roots.values()) {
-                        try (Background<Buckets> actual =
-                                new Background<>("cannot read the new database", () -> read(copy, parts, method))) {
+                        try (BackgroundWork<RowBuckets> actual =
+                                new BackgroundWork<>("cannot read the new database", () -> read(copy, parts, method))) {
                             verdicts.put(
                                     parts.getFirst().root(),
                                     read(source, parts, method).compare(actual.join()));
@@ -124,8 +127,8 @@ record LiveComparison(Link link, Target target, Connection here) {
         return verdicts;
     }
 
-    private static Buckets read(Side side, List<Table> parts, Checksum method) throws SQLException {
-        Buckets buckets = new Buckets();
+    private static RowBuckets read(Side side, List<Table> parts, Checksum method) throws SQLException {
+        RowBuckets buckets = new RowBuckets();
         for (Table table : parts) {
             String query = String.format(
                     Locale.ROOT,

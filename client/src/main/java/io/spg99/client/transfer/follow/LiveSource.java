@@ -1,19 +1,19 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.AtExit;
-import io.spg99.client.transfer.ClientPrograms;
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Finding;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.AtExit;
+import io.spg99.client.postgres.ClientPrograms;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.Import;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.ImportOptions;
-import io.spg99.client.transfer.Platform;
-import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.ImportPlatform;
 import io.spg99.client.transfer.RowCounts;
-import io.spg99.client.transfer.ServerSource;
-import io.spg99.client.transfer.Source;
-import io.spg99.client.transfer.Target;
 import io.spg99.client.transfer.TargetFacts;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.TransferSource;
+import io.spg99.client.transfer.TransferTarget;
+import io.spg99.client.transfer.server.ServerSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A server that is copied and then followed. */
-public final class LiveSource implements Source {
+public final class LiveSource implements TransferSource {
 
     /** Ends the description of such a source, so that a later command knows that the import may have changed it. */
     public static final String SUFFIX = " (--follow)";
@@ -29,7 +29,7 @@ public final class LiveSource implements Source {
     private final ServerSource server;
     private final Endpoint endpoint;
     private final ImportOptions options;
-    private final List<Finding> findings;
+    private final List<ImportFinding> findings;
 
     /** @param refusal why the platform's operator does not allow the server's address */
     public LiveSource(ServerSource server, ImportOptions options, Optional<String> refusal) {
@@ -45,7 +45,7 @@ public final class LiveSource implements Source {
     }
 
     @Override
-    public List<Finding> check(TargetFacts facts) {
+    public List<ImportFinding> check(TargetFacts facts) {
         return Stream.concat(server.check(facts, true).stream(), findings.stream())
                 .toList();
     }
@@ -61,15 +61,15 @@ public final class LiveSource implements Source {
     }
 
     @Override
-    public Optional<RowCounts> copyInto(Target target, Progress progress) {
+    public Optional<RowCounts> copyInto(TransferTarget target, Progress progress) {
         return server.copyInto(target, progress);
     }
 
     /** Creates the database, copies the source into it, and returns when it follows. A failure cleans the source. */
-    public Import.Result begin(Platform platform, Progress progress) {
+    public Import.Result begin(ImportPlatform platform, Progress progress) {
         Import.requirePossible(this, platform, progress);
         Optional<SourceObjects> replaced = platform.find().map(database -> SourceObjects.of(database.id()));
-        try (Target target = Target.create(platform, description(), locale(), version(), progress)) {
+        try (TransferTarget target = TransferTarget.create(platform, description(), locale(), version(), progress)) {
             SourceObjects objects = SourceObjects.of(target.id());
             try {
                 probe(target, objects);
@@ -85,7 +85,7 @@ public final class LiveSource implements Source {
         }
     }
 
-    private void probe(Target target, SourceObjects objects) {
+    private void probe(TransferTarget target, SourceObjects objects) {
         try (Subscription subscription = new Subscription(target.endpoint(), objects)) {
             subscription.probe(endpoint);
         } catch (SQLException e) {
@@ -93,9 +93,9 @@ public final class LiveSource implements Source {
         }
     }
 
-    private Import.Result copyOrClean(Target target, SourceObjects objects, Progress progress) {
+    private Import.Result copyOrClean(TransferTarget target, SourceObjects objects, Progress progress) {
         Runnable clean = () -> {
-            if (!target.status().equals(Target.FOLLOWING)) {
+            if (!target.status().equals(TransferTarget.FOLLOWING)) {
                 progress.say(objects.remove(endpoint).orElse("The import has left nothing at " + endpoint + "."));
             }
         };
@@ -112,16 +112,16 @@ public final class LiveSource implements Source {
     }
 
     /** The publication must be older than the slot, because the slot sees the catalogs as they were at each change. */
-    private Import.Result copyAndSubscribe(Target target, SourceObjects objects, Progress progress)
+    private Import.Result copyAndSubscribe(TransferTarget target, SourceObjects objects, Progress progress)
             throws SQLException {
         ClientPrograms programs = server.programs();
-        Schema schema = Schema.of(programs, endpoint, options);
-        Baseline baseline;
+        SourceSchema schema = SourceSchema.of(programs, endpoint, options);
+        SourceBaseline baseline;
         try (Connection source = endpoint.connect()) {
             List<String> tables = FollowCheck.relations(source, options, FollowCheck.PUBLISHED);
             progress.step("Creating the publication").during(() -> objects.publish(source, tables));
-            baseline = new Baseline(
-                    programs.major(), server.rolesAndSettings().hashes(), Baseline.storageOf(source, objects));
+            baseline = new SourceBaseline(
+                    programs.major(), server.rolesAndSettings().hashes(), SourceBaseline.storageOf(source, objects));
         }
         try (StartingPoint start = new StartingPoint(endpoint, objects)) {
             progress.step("Waiting for the source's open transactions")
@@ -131,10 +131,10 @@ public final class LiveSource implements Source {
             Import.Result result = Import.copy(this, target, options, progress);
             try (Connection source = endpoint.connect();
                     Subscription subscription = new Subscription(target.endpoint(), objects)) {
-                List<String> changes = schema.changes(Schema.of(programs, endpoint, options));
+                List<String> changes = schema.changes(SourceSchema.of(programs, endpoint, options));
                 if (!changes.isEmpty()) {
                     throw new TransferFailure(
-                            "the schema at the source has changed during the copy: " + Finding.some(changes));
+                            "the schema at the source has changed during the copy: " + ImportFinding.some(changes));
                 }
                 start.keep(source);
                 subscription.create(endpoint, options.excludedSchemas(), schema, baseline);
@@ -145,7 +145,7 @@ public final class LiveSource implements Source {
     }
 
     /** An enabled subscription would keep the database of a failed import awake. */
-    private static void markFollowing(Target target, Subscription subscription) throws SQLException {
+    private static void markFollowing(TransferTarget target, Subscription subscription) throws SQLException {
         try {
             target.following();
         } catch (RuntimeException e) {

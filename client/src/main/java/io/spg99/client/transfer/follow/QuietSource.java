@@ -1,12 +1,12 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.Background;
-import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.RolesAndSettings;
-import io.spg99.client.transfer.Sql;
+import io.spg99.client.io.Progress;
+import io.spg99.client.postgres.BackgroundWork;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
+import io.spg99.client.transfer.ImportFinding;
 import io.spg99.client.transfer.Table;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.server.RolesAndSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -61,16 +61,16 @@ final class QuietSource {
             ORDER BY pid""";
 
     /** What was read while the source was quiet. */
-    record State(Sequences sequences, RolesAndSettings rolesAndSettings) {}
+    record State(SourceSequences sequences, RolesAndSettings rolesAndSettings) {}
 
-    private final Link link;
+    private final SourceLink link;
     private final Connection source;
     private final Connection target;
-    private final Deadline deadline;
+    private final FollowDeadline deadline;
     private final List<String> ignoredRoles;
 
     /** @param ignoredRoles those whose clients never write, as the user says */
-    QuietSource(Link link, Connection target, Deadline deadline, List<String> ignoredRoles) {
+    QuietSource(SourceLink link, Connection target, FollowDeadline deadline, List<String> ignoredRoles) {
         this.ignoredRoles = ignoredRoles;
         this.link = link;
         this.source = link.source();
@@ -81,8 +81,8 @@ final class QuietSource {
     /** Whether the source's application is still writing. */
     boolean isInUse() throws SQLException {
         link.catchUp(deadline);
-        long applied = Sql.number(target, NEXT_TRANSACTION);
-        Deadline.after(FIRST_LOOK).await();
+        long applied = SmallQueries.number(target, NEXT_TRANSACTION);
+        FollowDeadline.after(FIRST_LOOK).await();
         return !isQuietSince(applied);
     }
 
@@ -91,10 +91,10 @@ final class QuietSource {
      *
      * @throws TransferFailure if the schemas or the contents differ
      */
-    State await(List<Table> tables, Notes notes, Progress progress) throws SQLException {
+    State await(List<Table> tables, ImportNotes notes, Progress progress) throws SQLException {
         List<String> clients = clients();
         if (!clients.isEmpty()) {
-            progress.say("These clients must disconnect from the source: " + Finding.some(clients) + ".");
+            progress.say("These clients must disconnect from the source: " + ImportFinding.some(clients) + ".");
         }
         Progress.Step waiting = progress.step("Waiting until the source is quiet");
         try (waiting) {
@@ -106,35 +106,35 @@ final class QuietSource {
                 link.readOnly().undo(source);
             }
         }
-        List<String> open = Sql.strings(source, OPEN_WRITES);
+        List<String> open = SmallQueries.strings(source, OPEN_WRITES);
         clients = clients();
         if (open.isEmpty() && !clients.isEmpty()) {
             throw new TimedOut(("these clients are still connected to the source, and their later writes would be lost:"
                             + " %s. Stop them, and repeat the cutover. If a role never writes, name it in --ignore-roles")
-                    .formatted(Finding.some(clients)));
+                    .formatted(ImportFinding.some(clients)));
         }
         throw new TimedOut("the source is still being written%s. Stop its applications, and repeat the cutover"
-                .formatted(open.isEmpty() ? "" : ", by " + Finding.some(open)));
+                .formatted(open.isEmpty() ? "" : ", by " + ImportFinding.some(open)));
     }
 
-    private Optional<State> attempt(List<Table> tables, Notes notes) throws SQLException {
-        long atFirst = Sql.number(target, NEXT_TRANSACTION);
-        Deadline quiet = Deadline.after(QUIET);
-        Deadline.after(FIRST_LOOK).await();
+    private Optional<State> attempt(List<Table> tables, ImportNotes notes) throws SQLException {
+        long atFirst = SmallQueries.number(target, NEXT_TRANSACTION);
+        FollowDeadline quiet = FollowDeadline.after(QUIET);
+        FollowDeadline.after(FIRST_LOOK).await();
         if (!isUnusedSince(atFirst)) {
             return Optional.empty();
         }
         link.readOnly().begin(source);
         // An event trigger of the source can have recorded that in a table.
         link.catchUp(deadline);
-        long applied = Sql.number(target, NEXT_TRANSACTION);
+        long applied = SmallQueries.number(target, NEXT_TRANSACTION);
         Map<String, String> storage = link.storage();
         List<String> differences =
                 link.differences(target, toCompare(tables, notes.baseline().storage(), storage));
         quiet.await();
         State state;
-        try (Background<List<String>> changes = link.schemaChanges()) {
-            state = new State(Sequences.of(source, target, notes.options()), link.rolesAndSettings());
+        try (BackgroundWork<List<String>> changes = link.schemaChanges()) {
+            state = new State(SourceSequences.of(source, target, notes.options()), link.rolesAndSettings());
             link.requireNone(changes.join());
         }
         if (!isUnusedSince(applied) || !link.storage().equals(storage)) {
@@ -174,12 +174,12 @@ final class QuietSource {
         if (!clients.isEmpty()) {
             throw new TransferFailure(("these clients have connected to the source during the cutover, and their writes"
                             + " would be lost: %s. Stop them, and repeat the cutover. If a role never writes, name it in --ignore-roles")
-                    .formatted(Finding.some(clients)));
+                    .formatted(ImportFinding.some(clients)));
         }
     }
 
     private List<String> clients() throws SQLException {
-        return Sql.strings(source, CLIENTS, ignoredRoles);
+        return SmallQueries.strings(source, CLIENTS, ignoredRoles);
     }
 
     /** Clients are listed first, so the commits of one that leaves meanwhile are before the mark. */
@@ -189,11 +189,11 @@ final class QuietSource {
 
     /** Open transactions are listed first, so one that commits meanwhile is before the mark. */
     private boolean isQuietSince(long applied) throws SQLException {
-        if (Sql.number(target, NEXT_TRANSACTION) != applied
-                || !Sql.strings(source, OPEN_WRITES).isEmpty()) {
+        if (SmallQueries.number(target, NEXT_TRANSACTION) != applied
+                || !SmallQueries.strings(source, OPEN_WRITES).isEmpty()) {
             return false;
         }
         link.catchUp(deadline);
-        return Sql.number(target, NEXT_TRANSACTION) == applied;
+        return SmallQueries.number(target, NEXT_TRANSACTION) == applied;
     }
 }

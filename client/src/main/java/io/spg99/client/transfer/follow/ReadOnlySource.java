@@ -1,9 +1,9 @@
 package io.spg99.client.transfer.follow;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -32,7 +32,7 @@ record ReadOnlySource(Endpoint endpoint, SourceObjects objects) {
 
     /** Returns what the user must do if the source is writable and this session cannot change that. */
     static Optional<String> obstacle(Connection source) throws SQLException {
-        return Sql.number(source, IS_STORED) > 0 || Sql.number(source, MAY_STORE) == 1
+        return SmallQueries.number(source, IS_STORED) > 0 || SmallQueries.number(source, MAY_STORE) == 1
                 ? Optional.empty()
                 : Optional.of("Only the database's owner can make the source read-only. Before the cutover, stop the"
                         + " application and let that role run: "
@@ -40,16 +40,16 @@ record ReadOnlySource(Endpoint endpoint, SourceObjects objects) {
     }
 
     void begin(Connection source) throws SQLException {
-        if (Sql.number(source, IS_STORED) == 0) {
+        if (SmallQueries.number(source, IS_STORED) == 0) {
             // The driver runs the statements of one text in one transaction.
-            Sql.execute(source, storing(source) + comment(Quoting.literal(MARK)));
+            SmallQueries.execute(source, storing(source) + comment(Quoting.literal(MARK)));
         }
     }
 
     /** Makes the source writable again if a cutover has made it read-only. */
     void undo(Connection source) throws SQLException {
-        if (Sql.number(source, IS_MARKED, objects.name(), MARK) > 0) {
-            Sql.execute(source, alter(name(source), RESET) + comment("NULL"));
+        if (SmallQueries.number(source, IS_MARKED, objects.name(), MARK) > 0) {
+            SmallQueries.execute(source, alter(name(source), RESET) + comment("NULL"));
         }
     }
 
@@ -69,7 +69,7 @@ record ReadOnlySource(Endpoint endpoint, SourceObjects objects) {
     }
 
     private static String name(Connection source) throws SQLException {
-        return Sql.text(source, "SELECT current_database()");
+        return SmallQueries.text(source, "SELECT current_database()");
     }
 
     private static String storing(Connection source) throws SQLException {

@@ -1,8 +1,8 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,15 +32,15 @@ public record SourceObjects(String name) {
     /** Names each table, because only a superuser can publish all of them. */
     void publish(Connection source, List<String> tables) throws SQLException {
         String list = tables.stream().map(table -> "ONLY " + table).collect(Collectors.joining(", "));
-        Sql.execute(source, "CREATE PUBLICATION " + name + (tables.isEmpty() ? "" : " FOR TABLE " + list));
+        SmallQueries.execute(source, "CREATE PUBLICATION " + name + (tables.isEmpty() ? "" : " FOR TABLE " + list));
     }
 
     /** Removes whichever of the two exists. If that fails, it returns what the user must do. */
     Optional<String> remove(Endpoint source) {
         try (Connection connection = source.connect()) {
             dropSlot(connection);
-            Sql.execute(connection, "SET lock_timeout = " + RELEASE_LIMIT.toMillis());
-            Sql.execute(connection, "DROP PUBLICATION IF EXISTS " + name);
+            SmallQueries.execute(connection, "SET lock_timeout = " + RELEASE_LIMIT.toMillis());
+            SmallQueries.execute(connection, "DROP PUBLICATION IF EXISTS " + name);
             return Optional.empty();
         } catch (SQLException e) {
             return Optional.of("The source refused the cleanup: %s. %s"
@@ -56,14 +56,14 @@ public record SourceObjects(String name) {
         long end = System.nanoTime() + RELEASE_LIMIT.toNanos();
         while (true) {
             try {
-                Sql.strings(connection, ofSlot.formatted("pg_drop_replication_slot(slot_name)"), name);
+                SmallQueries.strings(connection, ofSlot.formatted("pg_drop_replication_slot(slot_name)"), name);
                 return;
             } catch (SQLException e) {
                 if (!IN_USE.equals(e.getSQLState()) || System.nanoTime() - end > 0) {
                     throw e;
                 }
             }
-            Sql.strings(connection, ofSlot.formatted("pg_terminate_backend(active_pid)"), name);
+            SmallQueries.strings(connection, ofSlot.formatted("pg_terminate_backend(active_pid)"), name);
             LockSupport.parkNanos(PAUSE.toNanos());
         }
     }

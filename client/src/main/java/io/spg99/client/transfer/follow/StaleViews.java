@@ -1,6 +1,6 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.postgres.Endpoint;
 import io.spg99.client.transfer.MaterializedView;
 import io.spg99.client.transfer.OwnerInheritance;
 import java.sql.SQLException;
@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Refreshes the materialized views whose rows differ from the source's, because replication does not carry them. */
-record StaleViews(Link link, Endpoint target, Subscription subscription, Notes notes, OwnerInheritance inheritance) {
+record StaleViews(
+        SourceLink link, Endpoint target, Subscription subscription, ImportNotes notes, OwnerInheritance inheritance) {
 
     /** Returns the names of the refreshed views. */
     List<String> refresh() throws SQLException {

@@ -1,9 +1,9 @@
 package io.spg99.client.transfer.follow;
 
-import io.spg99.client.transfer.Background;
-import io.spg99.client.transfer.Endpoint;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.postgres.BackgroundWork;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -23,7 +23,7 @@ final class StartingPoint implements AutoCloseable {
 
     private final Connection connection;
     private final String name;
-    private @Nullable Background<Boolean> pings;
+    private @Nullable BackgroundWork<Boolean> pings;
 
     StartingPoint(Endpoint source, SourceObjects objects) {
         this.connection = connect(source);
@@ -37,8 +37,8 @@ final class StartingPoint implements AutoCloseable {
 
     /** Waits for the source's running transactions. The snapshot is valid until {@link #releaseSnapshot}. */
     String create() throws SQLException {
-        Sql.useBuiltInNames(connection);
-        Sql.execute(
+        SmallQueries.useBuiltInNames(connection);
+        SmallQueries.execute(
                 connection,
                 "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN"
                         + " ('idle_in_transaction_session_timeout', 'idle_session_timeout', 'transaction_timeout',"
@@ -53,9 +53,9 @@ final class StartingPoint implements AutoCloseable {
 
     /** The next command on the connection ends the snapshot. */
     void releaseSnapshot() {
-        pings = new Background<>("cannot keep the replication slot", () -> {
+        pings = new BackgroundWork<>("cannot keep the replication slot", () -> {
             while (!connection.isClosed()) {
-                Sql.execute(connection, "SELECT 1");
+                SmallQueries.execute(connection, "SELECT 1");
                 Thread.sleep(PING);
             }
             return true;
@@ -64,12 +64,14 @@ final class StartingPoint implements AutoCloseable {
 
     /** Creates the lasting slot at the same position. */
     void keep(Connection source) throws SQLException {
-        if (Sql.strings(source, "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ?", temporaryName())
+        if (SmallQueries.strings(
+                        source, "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ?", temporaryName())
                 .isEmpty()) {
             throw new TransferFailure("the source has restarted or ended the import's connection during the copy, so"
                     + " the changes since its beginning are no longer available");
         }
-        Sql.strings(source, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, false)", temporaryName(), name);
+        SmallQueries.strings(
+                source, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, false)", temporaryName(), name);
     }
 
     private String temporaryName() {

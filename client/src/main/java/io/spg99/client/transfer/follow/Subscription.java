@@ -1,12 +1,12 @@
 package io.spg99.client.transfer.follow;
 
 import io.spg99.base.text.Quoting;
-import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.postgres.Endpoint;
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.FunctionPaths;
 import io.spg99.client.transfer.OwnerInheritance;
-import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
-import io.spg99.client.transfer.follow.Notes.Suspension;
+import io.spg99.client.transfer.follow.ImportNotes.Suspension;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ final class Subscription implements AutoCloseable {
     void probe(Endpoint source) {
         try {
             begin();
-            Sql.execute(connection, creation(source, "enabled = false"));
+            SmallQueries.execute(connection, creation(source, "enabled = false"));
             connection.rollback();
             connection.setAutoCommit(true);
         } catch (SQLException e) {
@@ -63,16 +63,17 @@ final class Subscription implements AutoCloseable {
     }
 
     /** Begins to follow from the slot, which must exist. */
-    void create(Endpoint source, List<String> excludedSchemas, Schema schema, Baseline baseline) throws SQLException {
+    void create(Endpoint source, List<String> excludedSchemas, SourceSchema schema, SourceBaseline baseline)
+            throws SQLException {
         List<Suspension> suspensions =
-                Sql.list(connection, SUSPENSIONS, row -> new Suspension(row.getString(1), row.getString(2)));
+                SmallQueries.list(connection, SUSPENSIONS, row -> new Suspension(row.getString(1), row.getString(2)));
         FunctionPaths.needed(connection).forEach(loan -> suspensions.add(new Suspension(loan.give(), loan.takeBack())));
-        Notes notes = new Notes(excludedSchemas, schema, suspensions, baseline);
+        ImportNotes notes = new ImportNotes(excludedSchemas, schema, suspensions, baseline);
         begin();
         executeAll(notes.suspensions().stream().map(Suspension::off).toList());
-        Sql.execute(connection, creation(source, "enabled = true"));
-        Sql.execute(connection, comment(notes));
-        if (Sql.number(connection, "SELECT count(*) FROM pg_subscription_rel")
+        SmallQueries.execute(connection, creation(source, "enabled = true"));
+        SmallQueries.execute(connection, comment(notes));
+        if (SmallQueries.number(connection, "SELECT count(*) FROM pg_subscription_rel")
                 != baseline.storage().size()) {
             throw new TransferFailure("the platform does not find the publication's tables at " + source
                     + ": that address must name the same server for the platform as for this machine");
@@ -98,7 +99,7 @@ final class Subscription implements AutoCloseable {
     }
 
     void connectTo(Endpoint source) throws SQLException {
-        Sql.inTransaction(connection, List.of(alter("CONNECTION " + Quoting.literal(conninfo(source)))));
+        SmallQueries.inTransaction(connection, List.of(alter("CONNECTION " + Quoting.literal(conninfo(source)))));
     }
 
     boolean exists() throws SQLException {
@@ -109,52 +110,53 @@ final class Subscription implements AutoCloseable {
     Optional<Endpoint> source() throws SQLException {
         begin();
         // PostgreSQL hides this column even from the subscription's owner.
-        Sql.execute(connection, "SET LOCAL ROLE pg_read_all_data");
+        SmallQueries.execute(connection, "SET LOCAL ROLE pg_read_all_data");
         List<String> found = column("subconninfo");
         commit();
         return found.stream().filter(text -> !text.isEmpty()).findFirst().map(text -> Endpoint.parse(text, Map.of()));
     }
 
-    Notes notes() throws SQLException {
-        return Notes.parse(String.join("", column("coalesce(obj_description(oid, 'pg_subscription'), '')")));
+    ImportNotes notes() throws SQLException {
+        return ImportNotes.parse(String.join("", column("coalesce(obj_description(oid, 'pg_subscription'), '')")));
     }
 
-    void store(Notes notes) throws SQLException {
-        Sql.inTransaction(connection, List.of(comment(notes)));
+    void store(ImportNotes notes) throws SQLException {
+        SmallQueries.inTransaction(connection, List.of(comment(notes)));
     }
 
-    private String comment(Notes notes) {
+    private String comment(ImportNotes notes) {
         return "COMMENT ON SUBSCRIPTION " + name + " IS " + Quoting.literal(notes.text());
     }
 
     /** Stops following, turns on what was suspended, and takes from the owner what only following has needed. */
-    void pause(Notes notes, OwnerInheritance inheritance) throws SQLException {
+    void pause(ImportNotes notes, OwnerInheritance inheritance) throws SQLException {
         List<String> statements = new ArrayList<>(List.of(alter("DISABLE")));
         notes.suspensions().forEach(suspension -> statements.add(suspension.on()));
         statements.addAll(inheritance.statements(connection));
-        Sql.inTransaction(connection, statements);
+        SmallQueries.inTransaction(connection, statements);
     }
 
     /** Undoes the pause of a cutover that was interrupted. */
-    void resume(Notes notes) throws SQLException {
+    void resume(ImportNotes notes) throws SQLException {
         if (column("subenabled::text").contains("false")) {
             OwnerInheritance.takeAll(connection);
             List<String> statements = new ArrayList<>(List.of(alter("ENABLE")));
             notes.suspensions().forEach(suspension -> statements.add(suspension.off()));
-            Sql.inTransaction(connection, statements);
+            SmallQueries.inTransaction(connection, statements);
         }
     }
 
     void disable() throws SQLException {
         if (column("subenabled::text").contains("true")) {
-            Sql.inTransaction(connection, List.of(alter("DISABLE")));
+            SmallQueries.inTransaction(connection, List.of(alter("DISABLE")));
         }
     }
 
     /** Does not connect to the source. The subscription must be disabled. */
     void drop() throws SQLException {
         if (exists()) {
-            Sql.inTransaction(connection, List.of(alter("SET (slot_name = NONE)"), "DROP SUBSCRIPTION " + name));
+            SmallQueries.inTransaction(
+                    connection, List.of(alter("SET (slot_name = NONE)"), "DROP SUBSCRIPTION " + name));
         }
     }
 
@@ -163,13 +165,14 @@ final class Subscription implements AutoCloseable {
     }
 
     private List<String> column(String expression) throws SQLException {
-        return Sql.strings(connection, "SELECT " + expression + " FROM pg_subscription WHERE subname = ?", name);
+        return SmallQueries.strings(
+                connection, "SELECT " + expression + " FROM pg_subscription WHERE subname = ?", name);
     }
 
     /** The database's event triggers must not see these statements. */
     private void begin() throws SQLException {
         connection.setAutoCommit(false);
-        Sql.execute(connection, "SET LOCAL session_replication_role = replica");
+        SmallQueries.execute(connection, "SET LOCAL session_replication_role = replica");
     }
 
     private void commit() throws SQLException {
@@ -179,7 +182,7 @@ final class Subscription implements AutoCloseable {
 
     private void executeAll(List<String> statements) throws SQLException {
         for (String statement : statements) {
-            Sql.execute(connection, statement);
+            SmallQueries.execute(connection, statement);
         }
     }
 

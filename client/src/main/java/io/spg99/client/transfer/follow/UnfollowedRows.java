@@ -1,10 +1,10 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.client.postgres.SmallQueries;
+import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.Checksum;
 import io.spg99.client.transfer.ImportOptions;
-import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Table;
-import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ final class UnfollowedRows {
     /** Replaces the jobs of pg_cron and adds their new runs. The import changes some jobs, so they are not compared. */
     void renewJobs() throws SQLException {
         replace(new Rows(JOBS, "", ""));
-        String open = "WHERE runid >= " + Sql.number(target, FIRST_OPEN_RUN);
+        String open = "WHERE runid >= " + SmallQueries.number(target, FIRST_OPEN_RUN);
         replace(new Rows(RUNS, open, open));
     }
 
@@ -99,7 +99,7 @@ final class UnfollowedRows {
     }
 
     private Map<String, String> ofExtensions(Connection database) throws SQLException {
-        return Sql.list(
+        return SmallQueries.list(
                         database,
                         OF_EXTENSIONS + options.copiedSchema(),
                         row -> Map.entry(row.getString(1), row.getString(2)))
@@ -109,7 +109,7 @@ final class UnfollowedRows {
 
     private void replace(Rows rows) throws SQLException {
         String table = rows.table();
-        String columns = Sql.text(source, COLUMNS, table);
+        String columns = SmallQueries.text(source, COLUMNS, table);
         String selected = rows.atSource().isBlank()
                 ? table + " " + columns
                 : "(SELECT %s FROM ONLY %s %s)"
@@ -117,7 +117,7 @@ final class UnfollowedRows {
         target.setAutoCommit(false);
         try {
             // Foreign keys and triggers have done their work at the source.
-            Sql.execute(
+            SmallQueries.execute(
                     target,
                     "SET LOCAL session_replication_role = replica; SET LOCAL xmloption = content;"
                             + " SET LOCAL array_nulls = on; DELETE FROM ONLY %s %s".formatted(table, rows.here()));

@@ -30,7 +30,7 @@ final class Dumps {
     static List<String> read(InputStream dump) throws IOException {
         DumpScript script = new DumpScript(ScriptText.exact(dump), List.of());
         List<String> parts = new ArrayList<>();
-        for (Optional<Statement> next = script.next(); next.isPresent(); next = script.next()) {
+        for (Optional<DumpStatement> next = script.next(); next.isPresent(); next = script.next()) {
             parts.add(next.get().text());
             if (next.get().isCopyFromStdin()) {
                 ByteArrayOutputStream rows = new ByteArrayOutputStream();

@@ -4,7 +4,7 @@ import static io.spg99.client.transfer.dump.Dumps.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.testing.rules.Seed;
+import io.spg99.testrules.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -99,7 +99,7 @@ class ScriptReaderTest {
         AtomicLong total = new AtomicLong();
 
         long rows = reader.copyRows((bytes, offset, length) -> {
-            assertTrue(length <= Input.BUFFER_BYTES);
+            assertTrue(length <= ScriptInput.BUFFER_BYTES);
             total.addAndGet(length);
         });
 
@@ -142,9 +142,10 @@ class ScriptReaderTest {
 
     @Test
     void namesAreReadAsPostgresqlStoresThem() throws IOException {
-        Statement statement = (Statement) new ScriptReader(text("ALTER TABLE \"😀 \"\"A\".Äb(x;) OWNER TO App;"))
-                .next()
-                .orElseThrow();
+        DumpStatement statement =
+                (DumpStatement) new ScriptReader(text("ALTER TABLE \"😀 \"\"A\".Äb(x;) OWNER TO App;"))
+                        .next()
+                        .orElseThrow();
 
         assertEquals(
                 List.of("😀 \"A", "Äb", "(x;)", "app"),
@@ -228,8 +229,8 @@ class ScriptReaderTest {
     private static List<String> parts(InputStream script) throws IOException {
         ScriptReader reader = new ScriptReader(script);
         List<String> parts = new ArrayList<>();
-        for (Optional<Item> item = reader.next(); item.isPresent(); item = reader.next()) {
-            Statement statement = (Statement) item.get();
+        for (Optional<ScriptItem> item = reader.next(); item.isPresent(); item = reader.next()) {
+            DumpStatement statement = (DumpStatement) item.get();
             parts.add(statement.line() + ": " + statement.text());
             if (statement.isCopyFromStdin()) {
                 ByteArrayOutputStream rows = new ByteArrayOutputStream();

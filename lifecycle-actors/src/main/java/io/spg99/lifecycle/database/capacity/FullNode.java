@@ -12,9 +12,9 @@ import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.handoff.Moving;
 import io.spg99.lifecycle.database.replica.ReplicasChild;
-import io.spg99.lifecycle.database.scaling.Moving;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import java.time.Duration;
@@ -101,7 +101,7 @@ public final class FullNode {
         currentUse(database).ifPresent(this::tell);
     }
 
-    public Step.Go onIdle(Existing database, Idle idle) {
+    public DatabaseStep.Go onIdle(Existing database, Idle idle) {
         return sleepWanted.isAfter(actor.now().minus(ANSWER_LIMIT))
                 ? stopping.stopEarly(database, idle)
                 : stopping.onIdle(database, idle);

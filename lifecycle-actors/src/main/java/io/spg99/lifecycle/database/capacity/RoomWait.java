@@ -6,7 +6,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Boot;
@@ -71,7 +71,7 @@ public final class RoomWait {
     }
 
     /** Returns the next step if the starting writer has ended because this class killed it. */
-    public Optional<Step.Go> onEnded(Existing database) {
+    public Optional<DatabaseStep.Go> onEnded(Existing database) {
         return of(database.generation())
                 .flatMap(ended -> ended.last()
                         .map(last -> ended.refused()
@@ -79,7 +79,7 @@ public final class RoomWait {
                                 : boot.startAgain(database, "another node has memory for it")));
     }
 
-    private Step.Go refuse(Existing database, GenerationEvent.AwaitsRoom last) {
+    private DatabaseStep.Go refuse(Existing database, GenerationEvent.AwaitsRoom last) {
         boot.forget();
         demand.clearInterrupted();
         replicas.end();
@@ -88,7 +88,7 @@ public final class RoomWait {
             actor.services().relocation().countRefusal();
         }
         String refusal = "the wake was refused, because " + last.reason();
-        return Step.go(
+        return DatabaseStep.go(
                 refusal,
                 state -> {
                     pools.refuseForLackOfRoom(state, last);

@@ -2,19 +2,19 @@ package io.spg99.lifecycle.database.children;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.FromGeneration;
 import io.spg99.lifecycle.database.InternalMessage.GenerationTerminated;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.model.Limits;
-import io.spg99.lifecycle.model.OutgoingConnections;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.setting.IcuLocale;
+import io.spg99.lifecycle.setting.OutgoingConnections;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -126,7 +126,7 @@ public final class Computes {
     public void killWriter() {
         writer.ifPresent(child -> {
             child.ref().tell(GenerationCommand.Kill.INSTANCE);
-            actor.timers().start(Timer.KILL_DEADLINE, actor.timings().killDeadline());
+            actor.timers().start(DatabaseTimer.KILL_DEADLINE, actor.timings().killDeadline());
         });
     }
 

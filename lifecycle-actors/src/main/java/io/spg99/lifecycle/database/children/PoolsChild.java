@@ -17,12 +17,12 @@ import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.model.Profile;
-import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.wal.SafekeeperGroup;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.SafekeeperGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -287,20 +287,20 @@ public final class PoolsChild {
         };
     }
 
-    /** Starts {@link Timer#RESPAWN_POOLS} if {@code dead} was the current child. */
+    /** Starts {@link DatabaseTimer#RESPAWN_POOLS} if {@code dead} was the current child. */
     public void onTerminated(ActorRef<PoolsCommand> dead) {
         if (child.filter(dead::equals).isPresent()) {
             actor.log()
                     .error("the actor of the connection pools failed: restarting it in {}", ChildSpawner.RESPAWN_AFTER);
             child = Optional.empty();
-            actor.timers().start(Timer.RESPAWN_POOLS, ChildSpawner.RESPAWN_AFTER);
+            actor.timers().start(DatabaseTimer.RESPAWN_POOLS, ChildSpawner.RESPAWN_AFTER);
         }
     }
 
     /** Replaces a dead child at once only if a writer serves. Otherwise the next use spawns one. */
-    public Step.Go onRespawnDue(Existing database) {
+    public DatabaseStep.Go onRespawnDue(Existing database) {
         return database.lifecycle() == Lifecycle.READY && !database.scaleState().pastTheWriter()
-                ? Step.act(() -> spawnIfAbsent(database))
-                : actor.ignoreStale(Timer.RESPAWN_POOLS);
+                ? DatabaseStep.act(() -> spawnIfAbsent(database))
+                : actor.ignoreStale(DatabaseTimer.RESPAWN_POOLS);
     }
 }

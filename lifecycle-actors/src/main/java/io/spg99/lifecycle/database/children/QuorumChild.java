@@ -6,13 +6,13 @@ import io.spg99.lifecycle.database.InternalMessage.FromQuorum;
 import io.spg99.lifecycle.database.InternalMessage.QuorumTerminated;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -172,7 +172,7 @@ public final class QuorumChild {
         return actor.problems().sentence(Cause.COMMITS_WAIT);
     }
 
-    /** Returns true if {@code dead} was the current child, and then starts {@link Timer#RESPAWN_QUORUM}. */
+    /** Returns true if {@code dead} was the current child, and then starts {@link DatabaseTimer#RESPAWN_QUORUM}. */
     public boolean onTerminated(ActorRef<QuorumCommand> dead) {
         if (child.filter(dead::equals).isEmpty()) {
             return false;
@@ -181,7 +181,7 @@ public final class QuorumChild {
         child = Optional.empty();
         full = Optional.empty();
         showWait();
-        actor.timers().start(Timer.RESPAWN_QUORUM, ChildSpawner.RESPAWN_AFTER);
+        actor.timers().start(DatabaseTimer.RESPAWN_QUORUM, ChildSpawner.RESPAWN_AFTER);
         return true;
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.context;
 
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.database.Database.Command;
 import io.spg99.lifecycle.database.DatabaseLoads;
 import io.spg99.lifecycle.database.DatabaseProblems;
@@ -10,7 +11,6 @@ import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.storage.history.TimelineHistories;
-import io.spg99.storage.time.DeletionTime;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -67,8 +67,8 @@ public record DatabaseContext(
     }
 
     /** Returns the step that only answers a request. */
-    public Step.Go reply(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
-        return Step.act(() -> answer(replyTo, reply));
+    public DatabaseStep.Go reply(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
+        return DatabaseStep.act(() -> answer(replyTo, reply));
     }
 
     public void tellSelf(Command command) {
@@ -76,8 +76,8 @@ public record DatabaseContext(
     }
 
     /** Logs a message that no longer matters, and returns the step that does nothing. */
-    public Step.Go ignoreStale(Object message) {
+    public DatabaseStep.Go ignoreStale(Object message) {
         log.debug("ignored, too late: {}", message.getClass().getSimpleName());
-        return Step.NOTHING;
+        return DatabaseStep.NOTHING;
     }
 }

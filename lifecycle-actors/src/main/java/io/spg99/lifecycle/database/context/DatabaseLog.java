@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database.context;
 
 import io.spg99.lifecycle.database.DatabaseState;
 import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.storage.postgres.LogNames;
+import io.spg99.postgres.LogNames;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.MDC;

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.database.context;
 
 import io.spg99.lifecycle.database.InternalMessage.Answered;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import java.time.Duration;
@@ -65,13 +65,13 @@ public final class RetryingRequests {
         latest++;
     }
 
-    /** Counts a failure, and starts {@link Timer#RETRY} with a back-off. */
+    /** Counts a failure, and starts {@link DatabaseTimer#RETRY} with a back-off. */
     public void retry(String operation, String reason) {
         failures++;
         lastFailure = Optional.of(reason);
         Duration wait = actor.timings().backOff(failures);
         actor.log().warn("{} delayed: tries={} again_in={} reason={}", operation, failures, wait, reason);
-        actor.timers().start(Timer.RETRY, wait);
+        actor.timers().start(DatabaseTimer.RETRY, wait);
     }
 
     public void clearFailures() {

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.database.event;
 
-import io.spg99.storage.time.ClusterClock;
+import io.spg99.base.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database.event;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.compute.slot.SlotReport;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.spg99.lifecycle.database.event;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Upgraded;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;

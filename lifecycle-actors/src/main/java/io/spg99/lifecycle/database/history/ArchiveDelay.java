@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.lifecycle.metrics.RoutineCommits;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -6,23 +6,23 @@ import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.message.Upload;
+import io.spg99.lifecycle.database.message.WalToArchive;
 import io.spg99.lifecycle.database.status.CatalogProjection;
+import io.spg99.lifecycle.database.timeline.HistoryWindow;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
-import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Boot;
 import io.spg99.lifecycle.metrics.RoutineCommits;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -86,8 +86,8 @@ public final class Archiving {
     /** The number of the last caller for which a position is confirmed, or is being confirmed. */
     private long confirmedCallers;
 
-    private Optional<Upload> next = Optional.empty();
-    private Optional<Upload> running = Optional.empty();
+    private Optional<WalToArchive> next = Optional.empty();
+    private Optional<WalToArchive> running = Optional.empty();
 
     private CompletionStage<?> lastRequest = CompletableFuture.completedStage(true);
 
@@ -144,9 +144,9 @@ public final class Archiving {
 
     public void onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
         if (advanced.end().isAfter(newestEnd(database))) {
-            offer(new Upload(database.made().timeline(), advanced, actor.now(), Optional.empty(), NO_CALLER, 0));
-            if (running.isEmpty() && !actor.timers().isActive(Timer.ARCHIVE)) {
-                actor.timers().start(Timer.ARCHIVE, INTERVAL);
+            offer(new WalToArchive(database.made().timeline(), advanced, actor.now(), Optional.empty(), NO_CALLER, 0));
+            if (running.isEmpty() && !actor.timers().isActive(DatabaseTimer.ARCHIVE)) {
+                actor.timers().start(DatabaseTimer.ARCHIVE, INTERVAL);
             }
         }
         if (advanced.over() && database.isAsleep()) {
@@ -160,18 +160,18 @@ public final class Archiving {
     private Lsn newestEnd(Existing database) {
         return next.or(() -> running)
                 .map(upload -> upload.wal().end())
-                .orElseGet(() -> Window.archivedEnd(database, storage.known(database)));
+                .orElseGet(() -> HistoryWindow.archivedEnd(database, storage.known(database)));
     }
 
     /** A later position is enough for the callers of an earlier one, and has all of its commits. */
-    private void offer(Upload upload) {
-        Upload other = next.orElse(upload);
-        Upload later = other.wal().end().isAfter(upload.wal().end()) ? other : upload;
+    private void offer(WalToArchive upload) {
+        WalToArchive other = next.orElse(upload);
+        WalToArchive later = other.wal().end().isAfter(upload.wal().end()) ? other : upload;
         Optional<Instant> completeAt = Stream.concat(upload.completeAt().stream(), other.completeAt().stream())
                 .max(Comparator.naturalOrder());
         long lastCovered = Math.max(upload.callers(), other.callers());
         next = Optional.of(
-                new Upload(later.base(), later.wal(), later.seenAt(), completeAt, lastCovered, later.promised()));
+                new WalToArchive(later.base(), later.wal(), later.seenAt(), completeAt, lastCovered, later.promised()));
     }
 
     /**
@@ -200,7 +200,7 @@ public final class Archiving {
      * Uploads the last WAL of a writer that has stopped because the actor leaves. If the whole platform stops, no later
      * incarnation does that before the next start.
      *
-     * @return true if the actor must stay until it gets {@link Database.Leave} again, or {@link Timer#LAST_UPLOAD}
+     * @return true if the actor must stay until it gets {@link Database.Leave} again, or {@link DatabaseTimer#LAST_UPLOAD}
      */
     boolean finish(Existing database) {
         if (finishing
@@ -211,7 +211,7 @@ public final class Archiving {
             return false;
         }
         finishing = true;
-        actor.timers().start(Timer.LAST_UPLOAD, FINISH_LIMIT);
+        actor.timers().start(DatabaseTimer.LAST_UPLOAD, FINISH_LIMIT);
         uploadOrLeave(database);
         return true;
     }
@@ -224,11 +224,11 @@ public final class Archiving {
     }
 
     /** @param urgent clients are waiting for the complete archive */
-    Step.Go proceed(Existing database, boolean urgent) {
+    DatabaseStep.Go proceed(Existing database, boolean urgent) {
         if (database.lifecycle() != Lifecycle.READY) {
-            actor.timers().cancel(Timer.RECORD_ARCHIVE);
-        } else if (!isSystemDatabase() && !actor.timers().isActive(Timer.RECORD_ARCHIVE)) {
-            actor.timers().start(Timer.RECORD_ARCHIVE, RECORD_INTERVAL);
+            actor.timers().cancel(DatabaseTimer.RECORD_ARCHIVE);
+        } else if (!isSystemDatabase() && !actor.timers().isActive(DatabaseTimer.RECORD_ARCHIVE)) {
+            actor.timers().start(DatabaseTimer.RECORD_ARCHIVE, RECORD_INTERVAL);
         }
         if (isComplete(database)) {
             if (storage.needsWalReport(database)) {
@@ -244,18 +244,18 @@ public final class Archiving {
             confirmedCallers = lastCaller;
             confirm(database, lastCaller);
         }
-        return Step.NOTHING;
+        return DatabaseStep.NOTHING;
     }
 
     /** The journal refuses the event of an actor that another incarnation has overtaken, which may have a writer. */
-    private Step.Go answerAll(Existing database) {
+    private DatabaseStep.Go answerAll(Existing database) {
         long last = lastCaller;
         return callers.stream().anyMatch(Caller::needsProof)
-                ? Step.go(
+                ? DatabaseStep.go(
                         "a moment is located",
                         state -> answer(state, caller -> caller.number() <= last, true),
                         new TimelineMeasured(storage.known(database), Optional.empty(), actor.now()))
-                : Step.act(() -> answer(database, caller -> true, true));
+                : DatabaseStep.act(() -> answer(database, caller -> true, true));
     }
 
     private void answer(Existing database, Predicate<Caller> which, boolean caughtUp) {
@@ -271,7 +271,8 @@ public final class Archiving {
         callers.stream()
                 .map(Caller::deadline)
                 .min(Comparator.naturalOrder())
-                .ifPresent(first -> actor.timers().start(Timer.CATCH_UP_DEADLINE, Duration.between(now, first)));
+                .ifPresent(
+                        first -> actor.timers().start(DatabaseTimer.CATCH_UP_DEADLINE, Duration.between(now, first)));
     }
 
     /** Answers all callers now. */
@@ -281,7 +282,7 @@ public final class Archiving {
 
     // ---- a running writer ---------------------------------------------------------------------------------------
 
-    /** Handles {@link Timer#ARCHIVE}. Only a confirmed position tells up to what time the archive is complete. */
+    /** Handles {@link DatabaseTimer#ARCHIVE}. Only a confirmed position tells up to what time the archive is complete. */
     void onUploadDue(Existing database) {
         Optional<RoutineCommits> routine = actor.services().historyServices().routineCommits();
         if (routine.isPresent() && hasRegularUpload(database)) {
@@ -295,7 +296,7 @@ public final class Archiving {
         return actor.services().historyServices().routineCommits().isPresent();
     }
 
-    /** Handles {@link Timer#RECORD_ARCHIVE}. */
+    /** Handles {@link DatabaseTimer#RECORD_ARCHIVE}. */
     void onRecordDue(Existing database) {
         if (database.lifecycle() == Lifecycle.READY) {
             recordDue = true;
@@ -314,7 +315,7 @@ public final class Archiving {
                 : Optional.empty();
         if (delay.mayWait(answer, actor.now()) && hasRegularUpload(database)) {
             storage.onUploadDelayed();
-            actor.timers().start(Timer.ARCHIVE, INTERVAL);
+            actor.timers().start(DatabaseTimer.ARCHIVE, INTERVAL);
         } else {
             confirmAndUpload(database);
         }
@@ -343,14 +344,14 @@ public final class Archiving {
                 .isPresent()) {
             storage.onWalEnd(wal.get().end());
             Instant at = confirmed.at();
-            offer(new Upload(database.made().timeline(), wal.get(), at, Optional.of(at), confirmed.callers(), 0));
+            offer(new WalToArchive(database.made().timeline(), wal.get(), at, Optional.of(at), confirmed.callers(), 0));
             upload();
         } else if (confirmed.callers() == NO_CALLER) {
             upload();
         } else if (database.isAsleep()) {
             confirmedCallers = 0;
         } else {
-            actor.timers().start(Timer.FIND_END, CONFIRM_AGAIN);
+            actor.timers().start(DatabaseTimer.FIND_END, CONFIRM_AGAIN);
         }
     }
 
@@ -367,9 +368,9 @@ public final class Archiving {
         }
         if (urgent && searches == 0) {
             search(database);
-        } else if (!actor.timers().isActive(Timer.FIND_END)) {
+        } else if (!actor.timers().isActive(DatabaseTimer.FIND_END)) {
             Duration wait = actor.timings().backOff(searches);
-            actor.timers().start(Timer.FIND_END, urgent ? wait : wait.plus(END_DELAY));
+            actor.timers().start(DatabaseTimer.FIND_END, urgent ? wait : wait.plus(END_DELAY));
         }
     }
 
@@ -380,7 +381,7 @@ public final class Archiving {
         }
     }
 
-    /** Handles {@link Timer#FIND_END}. */
+    /** Handles {@link DatabaseTimer#FIND_END}. */
     void onSearchDue(Existing database, boolean mayAskForPromises) {
         confirmedCallers = 0;
         if (mayAskForPromises
@@ -403,7 +404,8 @@ public final class Archiving {
                 database.generation(), promises.history(), promises.end(), promises.sources(), true, false);
         storage.onEndFound(database, wal);
         Instant now = actor.now();
-        offer(new Upload(database.made().timeline(), wal, now, Optional.of(now), NO_CALLER, promises.generation()));
+        offer(new WalToArchive(
+                database.made().timeline(), wal, now, Optional.of(now), NO_CALLER, promises.generation()));
         upload();
     }
 
@@ -414,10 +416,10 @@ public final class Archiving {
         if (running.isPresent() || next.isEmpty()) {
             return;
         }
-        Upload upload = next.get();
+        WalToArchive upload = next.get();
         running = next;
         next = Optional.empty();
-        actor.timers().cancel(Timer.ARCHIVE);
+        actor.timers().cancel(DatabaseTimer.ARCHIVE);
         QuorumEvent.Advanced wal = upload.wal();
         CompletionStage<HistoryAnswer.Archived> request =
                 actor.histories().archive(upload.base(), wal.history(), wal.end(), wal.sources());
@@ -425,8 +427,8 @@ public final class Archiving {
         actor.pipe(() -> request, outcome -> new HistoryEvent.Archived(upload, outcome));
     }
 
-    Step.Go onArchived(Existing database, HistoryEvent.Archived archived) {
-        Upload upload = archived.upload();
+    DatabaseStep.Go onArchived(Existing database, HistoryEvent.Archived archived) {
+        WalToArchive upload = archived.upload();
         if (running.filter(upload::equals).isEmpty()) {
             return actor.ignoreStale(archived);
         }
@@ -436,7 +438,7 @@ public final class Archiving {
             if (finishing) {
                 actor.tellSelf(Database.Leave.INSTANCE);
             }
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         if (lastFailure.isPresent()) {
             actor.log().info("the WAL is archived again");
@@ -444,7 +446,8 @@ public final class Archiving {
         failures = 0;
         lastFailure = Optional.empty();
         boolean last = upload.promised() > 0;
-        Instant completeAt = upload.completeAt().orElseGet(() -> Window.archivedAt(database, storage.known(database)));
+        Instant completeAt =
+                upload.completeAt().orElseGet(() -> HistoryWindow.archivedAt(database, storage.known(database)));
         Measures.Archive archive = new Measures.Archive(
                 upload.wal().end(), completeAt, last ? upload.wal().generation() : 0, upload.promised());
         storage.onArchived(database, archive, upload.seenAt());
@@ -455,22 +458,22 @@ public final class Archiving {
                 .isPresent()) {
             upload();
         } else if (next.isPresent()) {
-            actor.timers().start(Timer.ARCHIVE, INTERVAL);
+            actor.timers().start(DatabaseTimer.ARCHIVE, INTERVAL);
         }
         boolean records = recordDue && upload.completeAt().isPresent();
         recordDue &= !records;
-        return last || records ? projection.onMeasured(database) : Step.NOTHING;
+        return last || records ? projection.onMeasured(database) : DatabaseStep.NOTHING;
     }
 
-    private void onFailed(Upload upload, String reason) {
+    private void onFailed(WalToArchive upload, String reason) {
         if (failures++ == 0) {
             actor.log().warn("cannot archive the WAL, will retry: reason={}", reason);
         }
         lastFailure = Optional.of(reason);
-        Optional<Upload> later = next;
+        Optional<WalToArchive> later = next;
         next = Optional.of(upload);
         later.ifPresent(this::offer);
-        actor.timers().start(Timer.ARCHIVE, actor.timings().backOff(failures));
+        actor.timers().start(DatabaseTimer.ARCHIVE, actor.timings().backOff(failures));
     }
 
     /** Completes when the last upload has ended, however it has. Until then it may still store an object. */
@@ -484,7 +487,7 @@ public final class Archiving {
         running = Optional.empty();
         confirmedCallers = 0;
         searches = 0;
-        actor.timers().cancel(Timer.ARCHIVE);
-        actor.timers().cancel(Timer.FIND_END);
+        actor.timers().cancel(DatabaseTimer.ARCHIVE);
+        actor.timers().cancel(DatabaseTimer.FIND_END);
     }
 }

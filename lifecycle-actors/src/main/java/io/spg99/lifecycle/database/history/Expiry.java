@@ -1,14 +1,17 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.base.time.ClusterClock;
+import io.spg99.base.time.DeletionTime;
+import io.spg99.base.time.FutureStamps;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
@@ -16,13 +19,10 @@ import io.spg99.lifecycle.database.timeline.PointPlan;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.postgres.wal.SafekeeperGroup;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.time.FutureStamps;
-import io.spg99.storage.wal.SafekeeperGroup;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -72,7 +72,7 @@ public final class Expiry {
     }
 
     /** Returns the step that begins the deletion or the purge of the database, if that is due. */
-    Optional<Step.Go> deleteIfExpired(Existing database) {
+    Optional<DatabaseStep.Go> deleteIfExpired(Existing database) {
         DeletionTime time = actor.deletionTime();
         return plan(database)
                 .deletionDueAt(time)
@@ -116,7 +116,9 @@ public final class Expiry {
                 .filter(due -> due.isAfter(now))
                 .min(Comparator.naturalOrder())
                 .ifPresent(due -> actor.timers()
-                        .start(Timer.EXPIRY, Collections.min(List.of(Duration.between(now, due), LONGEST_WAIT))));
+                        .start(
+                                DatabaseTimer.EXPIRY,
+                                Collections.min(List.of(Duration.between(now, due), LONGEST_WAIT))));
     }
 
     /** A pause ends when the clock is set back. */
@@ -143,13 +145,13 @@ public final class Expiry {
                         base.timeline(), keepFrom, plan.retention(), plan.snapshotEnd(), outcome));
     }
 
-    Step.Go onCollected(Existing database, HistoryEvent.Collected collected) {
+    DatabaseStep.Go onCollected(Existing database, HistoryEvent.Collected collected) {
         trimming = false;
         Instant now = actor.now();
         if (!(collected.outcome() instanceof Outcome.Ok<Retained> ok)) {
             actor.log().warn("cannot delete old history, will retry: reason={}", Outcome.why(collected.outcome()));
             trimPause = now.plus(actor.timings().errorPause());
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         Retained retained = ok.value();
         Instant keptFrom = later(
@@ -186,7 +188,7 @@ public final class Expiry {
                 outcome -> new HistoryEvent.FormerDeleted(timeline, outcome));
     }
 
-    Step.Go onFormerDeleted(Existing database, HistoryEvent.FormerDeleted deleted) {
+    DatabaseStep.Go onFormerDeleted(Existing database, HistoryEvent.FormerDeleted deleted) {
         deletingFormer = false;
         if (deleted.outcome() instanceof Outcome.Failed<?> failed) {
             actor.log()
@@ -195,12 +197,12 @@ public final class Expiry {
                             deleted.timeline(),
                             failed.reason());
             formerPause = actor.now().plus(actor.timings().errorPause());
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         // The deletion is repeated, and then persisted, once the timeline of a restore has been created.
         return database.lifecycle() == Lifecycle.CREATING
-                ? Step.NOTHING
-                : Step.go(
+                ? DatabaseStep.NOTHING
+                : DatabaseStep.go(
                         "a former timeline was deleted",
                         state -> {},
                         new FormerTimelineDeleted(deleted.timeline().value(), actor.now()));

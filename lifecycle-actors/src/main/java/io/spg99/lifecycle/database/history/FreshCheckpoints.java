@@ -4,7 +4,7 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.model.Moment;
 import java.time.Duration;
@@ -49,14 +49,14 @@ public final class FreshCheckpoints {
         }
         if (callers.isEmpty()) {
             computes.tellWriter(GenerationCommand.Checkpoint.INSTANCE);
-            actor.timers().start(Timer.FRESH_CHECKPOINT, LIMIT);
+            actor.timers().start(DatabaseTimer.FRESH_CHECKPOINT, LIMIT);
         }
         callers.add(then);
     }
 
-    /** Handles the writer's answer, and {@link Timer#FRESH_CHECKPOINT}. */
+    /** Handles the writer's answer, and {@link DatabaseTimer#FRESH_CHECKPOINT}. */
     public void release(Existing database) {
-        actor.timers().cancel(Timer.FRESH_CHECKPOINT);
+        actor.timers().cancel(DatabaseTimer.FRESH_CHECKPOINT);
         List<Consumer<Existing>> released = List.copyOf(callers);
         callers.clear();
         released.forEach(then -> then.accept(database));

@@ -6,10 +6,10 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.writer.Stopping;
 import java.util.Optional;
@@ -62,27 +62,29 @@ public final class HistoryEventHandler {
         return points;
     }
 
-    public Step.Go onPoints(Existing database, Database.Points command) {
+    public DatabaseStep.Go onPoints(Existing database, Database.Points command) {
         return points.onRequest(database, command.request(), command.point(), command.replyTo());
     }
 
-    public Step.Go onEvent(Existing database, HistoryEvent event) {
+    public DatabaseStep.Go onEvent(Existing database, HistoryEvent event) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return Step.act(() -> onDeleting(database));
+            return DatabaseStep.act(() -> onDeleting(database));
         }
         if (!(event instanceof HistoryEvent.Proceed)) {
             proceedLater();
         }
         return switch (event) {
             case HistoryEvent.Proceed proceed -> proceed(database);
-            case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
-            case HistoryEvent.CommitsChecked checked -> Step.act(() -> archiving.onCommitsChecked(database, checked));
+            case HistoryEvent.Confirmed confirmed -> DatabaseStep.act(() -> archiving.onConfirmed(database, confirmed));
+            case HistoryEvent.CommitsChecked checked ->
+                DatabaseStep.act(() -> archiving.onCommitsChecked(database, checked));
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
-            case HistoryEvent.CheckSealEnded ended -> Step.act(() -> trials.onSealEnded(ended));
+            case HistoryEvent.CheckSealEnded ended -> DatabaseStep.act(() -> trials.onSealEnded(ended));
             case HistoryEvent.PointSealEnded ended -> points.onSealEnded(database, ended);
-            case HistoryEvent.ScheduleCompared compared -> Step.act(() -> schedule.onCompared(database, compared));
-            case HistoryEvent.ScheduledSealEnded ended -> Step.act(() -> schedule.onSealEnded(ended));
+            case HistoryEvent.ScheduleCompared compared ->
+                DatabaseStep.act(() -> schedule.onCompared(database, compared));
+            case HistoryEvent.ScheduledSealEnded ended -> DatabaseStep.act(() -> schedule.onSealEnded(ended));
             case HistoryEvent.MoveProbed probed -> restoration.onMoveProbed(database, probed);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
             case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
@@ -90,22 +92,22 @@ public final class HistoryEventHandler {
     }
 
     /** A step that persists something ends the round, and its events begin the next. */
-    private Step.Go proceed(Existing database) {
+    private DatabaseStep.Go proceed(Existing database) {
         archiving.watchDeadlines(database);
         if (stopping.isLeaving()) {
-            return database.isAsleep() ? Step.NOTHING : archiving.proceed(database, false);
+            return database.isAsleep() ? DatabaseStep.NOTHING : archiving.proceed(database, false);
         }
-        Optional<Step.Go> deletion = expiry.deleteIfExpired(database);
+        Optional<DatabaseStep.Go> deletion = expiry.deleteIfExpired(database);
         if (deletion.isPresent()) {
             return deletion.get();
         }
         expiry.proceed(database, trials.runningTimeline(), schedule.holdsHistory(database));
         // This comes second, so that it finds every point for which the expiry has set no timer.
-        Optional<Step.Go> ofPoints = points.proceed(database).or(() -> schedule.proceed(database));
+        Optional<DatabaseStep.Go> ofPoints = points.proceed(database).or(() -> schedule.proceed(database));
         if (ofPoints.isPresent()) {
             return ofPoints.get();
         }
-        Step.Go restore = restoration.proceed(database);
+        DatabaseStep.Go restore = restoration.proceed(database);
         if (!restore.events().isEmpty() || !hasQuorum(database)) {
             return restore;
         }
@@ -117,21 +119,21 @@ public final class HistoryEventHandler {
         return database.lifecycle() != Lifecycle.CREATING && !TimelineFacts.needsRecovery(database, actor.services());
     }
 
-    public Step.Go onElapsed(Existing database, Timer timer) {
+    public DatabaseStep.Go onElapsed(Existing database, DatabaseTimer timer) {
         proceedLater();
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         return switch (timer) {
-            case ARCHIVE -> Step.act(() -> archiving.onUploadDue(database));
-            case RECORD_ARCHIVE -> Step.act(() -> archiving.onRecordDue(database));
+            case ARCHIVE -> DatabaseStep.act(() -> archiving.onUploadDue(database));
+            case RECORD_ARCHIVE -> DatabaseStep.act(() -> archiving.onRecordDue(database));
             case FIND_END ->
-                Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
+                DatabaseStep.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
             case RESTORE_DEADLINE -> restoration.onDeadline(database);
             case MAX_PAUSE -> restoration.onMaxPause(database);
-            case RESTORE_ANSWER -> Step.act(() -> restoration.answer(database));
-            case POINT_ANSWER -> Step.act(() -> points.answerCreators(database));
-            default -> Step.NOTHING; // The other timers only end a wait.
+            case RESTORE_ANSWER -> DatabaseStep.act(() -> restoration.answer(database));
+            case POINT_ANSWER -> DatabaseStep.act(() -> points.answerCreators(database));
+            default -> DatabaseStep.NOTHING; // The other timers only end a wait.
         };
     }
 

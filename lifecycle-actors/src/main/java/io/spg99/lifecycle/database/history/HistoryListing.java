@@ -3,12 +3,12 @@ package io.spg99.lifecycle.database.history;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Replacement;
-import io.spg99.lifecycle.database.timeline.Window;
-import io.spg99.lifecycle.model.History;
+import io.spg99.lifecycle.database.timeline.HistoryWindow;
+import io.spg99.lifecycle.view.History;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.history.TimelineHistories;
-import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +18,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** Reads one page of a database's notable commits from its timelines, the newest first. It runs outside the actor. */
-record HistoryListing(TimelineHistories histories, Existing database, Window window, Optional<Lsn> before, int limit) {
+record HistoryListing(
+        TimelineHistories histories, Existing database, HistoryWindow window, Optional<Lsn> before, int limit) {
 
     /** Restores and timelines beyond this many are not listed. Their moments can still be restored. */
     private static final int MOST_RESTORES = 50;
@@ -26,18 +27,19 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
     private record Page(Optional<Instant> lastCommitAt, List<NotableCommit> commits, boolean more) {}
 
     CompletionStage<History> read() {
-        Window.Span current = window.spans().getLast();
+        HistoryWindow.Span current = window.spans().getLast();
         return list(current, limit).thenCompose(listed -> {
             Page page =
                     new Page(listed.commits().lastCommitAt(), listed.commits().notable(), listed.more());
-            CompletionStage<Window> narrowed = window.spans().size() == 1
+            CompletionStage<HistoryWindow> narrowed = window.spans().size() == 1
                     ? CompletableFuture.completedStage(window.narrowed(current, listed.earliest()))
                     : window.narrowed(histories, Optional.empty());
-            return addOlder(page, olderSpans()).thenCombine(narrowed.thenApply(Window::earliestLsn), this::history);
+            return addOlder(page, olderSpans())
+                    .thenCombine(narrowed.thenApply(HistoryWindow::earliestLsn), this::history);
         });
     }
 
-    private List<Window.Span> olderSpans() {
+    private List<HistoryWindow.Span> olderSpans() {
         return window.spans().reversed().stream()
                 .skip(1)
                 .limit(MOST_RESTORES)
@@ -45,11 +47,11 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
                 .toList();
     }
 
-    private CompletionStage<HistoryAnswer.Listed> list(Window.Span span, int most) {
+    private CompletionStage<HistoryAnswer.Listed> list(HistoryWindow.Span span, int most) {
         return histories.commits(span.base().timeline(), window.earliestCommitTime(), before, most);
     }
 
-    private CompletionStage<Page> addOlder(Page page, List<Window.Span> spans) {
+    private CompletionStage<Page> addOlder(Page page, List<HistoryWindow.Span> spans) {
         if (page.more() || spans.isEmpty()) {
             return CompletableFuture.completedStage(page);
         }

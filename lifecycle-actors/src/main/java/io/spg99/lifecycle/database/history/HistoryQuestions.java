@@ -1,21 +1,21 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.timeline.HistoryWindow;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
-import io.spg99.lifecycle.database.timeline.Window;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.Source;
-import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.preflight.Preflight;
 import io.spg99.storage.history.AmbiguousTime;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -59,15 +59,15 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
             return !TimelineFacts.needsRecovery(database, actor.services());
         }
         Measures known = storage.known(database);
-        Instant archivedAt = Window.archivedAt(database, known);
+        Instant archivedAt = HistoryWindow.archivedAt(database, known);
         if (ClusterClock.isAhead(archivedAt, actor.now())) {
             return false;
         }
         // An LSN is too old if a commit follows it that has left the window, so the archive must have all of those.
         Instant windowStart = database.historyStart(actor.now());
         return moment.lsn()
-                        .filter(lsn ->
-                                !lsn.isAfter(Window.archivedEnd(database, known)) && archivedAt.isAfter(windowStart))
+                        .filter(lsn -> !lsn.isAfter(HistoryWindow.archivedEnd(database, known))
+                                && archivedAt.isAfter(windowStart))
                         .isPresent()
                 || moment.time()
                         .filter(time -> time.isBefore(archivedAt.minus(CLOCK_SKEW)))
@@ -80,7 +80,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
             actor.answer(locate.replyTo(), locatePoint(database, moment.point().get()));
             return;
         }
-        Window window = Window.of(database, storage.known(database), asked, asked);
+        HistoryWindow window = HistoryWindow.of(database, storage.known(database), asked, asked);
         boolean mayBeInside = window.find(database.spec(), moment).isPresent();
         if (mayBeInside && moment.time().isPresent()) {
             var _ = locateTime(database, window, moment).thenAccept(reply -> actor.answer(locate.replyTo(), reply));
@@ -100,7 +100,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
 
     /** A time that only the date of the creation excludes may be inside the history, if a wrong clock gave that date. */
     private CompletionStage<Optional<HistoryReply>> ambiguityBeforeCreation(
-            Existing database, Window window, Moment moment) {
+            Existing database, HistoryWindow window, Moment moment) {
         Instant time = moment.time().orElse(window.latest());
         if (!time.isBefore(window.earliest())
                 || time.isBefore(database.historyStart(window.latest()))
@@ -114,7 +114,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
                         : Optional.of(new HistoryReply.Conflict(AmbiguousTime.message(time, doubts))));
     }
 
-    private CompletionStage<HistoryReply> locateTime(Existing database, Window window, Moment moment) {
+    private CompletionStage<HistoryReply> locateTime(Existing database, HistoryWindow window, Moment moment) {
         Instant time = moment.time().orElseThrow();
         if (!ClusterClock.OF_PROCESS.confirmedError().isZero()) {
             // The writer dates its commits by this machine's clock, and the WAL shows that only after the correction.
@@ -146,13 +146,13 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
                 "cannot read the database's history: " + Outcome.why(Outcome.of(null, failure)));
     }
 
-    private static HistoryReply locate(Existing database, Window window, Moment moment) {
+    private static HistoryReply locate(Existing database, HistoryWindow window, Moment moment) {
         return window.find(database.spec(), moment)
                 .map(source -> located(database, source))
                 .orElseGet(window::outside);
     }
 
-    private static HistoryReply located(Existing database, Source source) {
+    private static HistoryReply located(Existing database, LocatedMoment source) {
         return new HistoryReply.Located(source, database.timelines().isBeforeMask(source));
     }
 
@@ -188,8 +188,8 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
             return CompletableFuture.completedStage(refusal.get());
         }
         Measures known = storage.known(database);
-        Instant latest = caughtUp ? asked : Window.archivedAt(database, known);
-        Window window = Window.of(database, known, asked, latest);
+        Instant latest = caughtUp ? asked : HistoryWindow.archivedAt(database, known);
+        HistoryWindow window = HistoryWindow.of(database, known, asked, latest);
         return new HistoryListing(actor.histories(), database, window, show.before(), show.limit())
                 .read()
                 .<HistoryReply>thenApply(HistoryReply.Shown::new)
@@ -197,7 +197,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
     }
 
     private static Optional<HistoryReply> refusal(Existing database) {
-        return Preflight.check(Action.BRANCH, StateFacts.forReading(database))
+        return Preflight.check(HistoryAction.BRANCH, StateFacts.forReading(database))
                 .obstacle()
                 .map(obstacle -> new HistoryReply.Conflict(obstacle.message()));
     }

@@ -5,7 +5,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.model.Base;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.PreflightFact;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,9 +32,9 @@ final class MoveProbe {
      * @param extensions those that the database is known to use. It is empty, and the Pageserver is not asked, for a move
      *     that an earlier incarnation of the actor has begun, because the Pageserver may then be starting too
      */
-    static CompletionStage<List<Fact>> facts(
+    static CompletionStage<List<PreflightFact>> facts(
             DatabaseContext actor, Existing database, Optional<String> build, Optional<List<String>> extensions) {
-        CompletionStage<List<Fact>> computes = build.isEmpty()
+        CompletionStage<List<PreflightFact>> computes = build.isEmpty()
                 ? CompletableFuture.completedStage(List.of())
                 : actor.services().timelines().builds().thenApply(builds -> missing(build, "compute node", builds));
         Instant now = actor.now();
@@ -44,7 +44,7 @@ final class MoveProbe {
     }
 
     /** A listing reads the bucket on the Pageserver that will make the seal. */
-    private static CompletionStage<List<Fact>> pageserver(
+    private static CompletionStage<List<PreflightFact>> pageserver(
             DatabaseContext actor, Base base, Optional<String> build, List<String> extensions, Instant now) {
         Optional<String> needed = build.or(() -> ImageKeys.buildOf(base.image()));
         return actor.histories()
@@ -65,22 +65,23 @@ final class MoveProbe {
                         TimeUnit.MILLISECONDS);
     }
 
-    private static List<Fact> missing(Optional<String> build, String holder, Set<String> builds) {
+    private static List<PreflightFact> missing(Optional<String> build, String holder, Set<String> builds) {
         return build
                 .filter(name -> !builds.contains(name))
-                .<Fact>map(name -> new Fact.MissingBuild(name, holder, builds))
+                .<PreflightFact>map(name -> new PreflightFact.MissingBuild(name, holder, builds))
                 .stream()
                 .toList();
     }
 
     /** @param available empty if the build's extensions are not known */
-    private static Stream<Fact> lacking(String build, Set<String> available, List<String> used) {
+    private static Stream<PreflightFact> lacking(String build, Set<String> available, List<String> used) {
         return used.stream()
                 .filter(name -> !available.isEmpty() && !available.contains(name))
-                .map(name -> new Fact.MissingExtension(name, build));
+                .map(name -> new PreflightFact.MissingExtension(name, build));
     }
 
-    private static List<Fact> away(String reason) {
-        return List.of(new Fact.BucketAway("the Pageserver cannot read the database in object storage: " + reason));
+    private static List<PreflightFact> away(String reason) {
+        return List.of(
+                new PreflightFact.BucketAway("the Pageserver cannot read the database in object storage: " + reason));
     }
 }

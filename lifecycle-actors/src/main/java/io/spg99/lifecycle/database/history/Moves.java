@@ -4,7 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.HistoryAction;
 
 /**
  * Facts about a move, which is a {@link Restoration} that must keep every commit. A database moves to another
@@ -19,7 +19,7 @@ final class Moves {
     }
 
     static boolean isUpgrade(Existing database, Copy copy) {
-        return Action.of(copy, database.spec().databaseId()) == Action.UPGRADE;
+        return HistoryAction.of(copy, database.spec().databaseId()) == HistoryAction.UPGRADE;
     }
 
     /** Names a restore or a move for users. */
@@ -27,7 +27,10 @@ final class Moves {
         return copy.build()
                 .map(build -> (isUpgrade(database, copy) ? "upgrade" : "move") + " to the build " + build)
                 .or(() -> copy.groupMove().map(move -> "move to Safekeeper group " + move.to()))
-                .orElse(Action.of(copy, database.spec().databaseId()) == Action.RESET ? "reset" : "restore");
+                .orElse(
+                        HistoryAction.of(copy, database.spec().databaseId()) == HistoryAction.RESET
+                                ? "reset"
+                                : "restore");
     }
 
     /** Returns true if the request has nothing to add: the database is in that group, or on its way out of this one. */

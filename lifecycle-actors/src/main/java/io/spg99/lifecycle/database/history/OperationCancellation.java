@@ -5,12 +5,12 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
-import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.view.LongOperation;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -25,14 +25,14 @@ public record OperationCancellation(
         Creation creation,
         Removal removal) {
 
-    public Step.Go onCancel(Existing database, Database.Cancel request) {
+    public DatabaseStep.Go onCancel(Existing database, Database.Cancel request) {
         return status.operations()
                 .running(request.operationId())
                 .map(operation -> cancel(database, operation, request.replyTo()))
                 .orElseGet(() -> actor.reply(request.replyTo(), status.accepted(database)));
     }
 
-    private Step.Go cancel(Existing database, LongOperation operation, ActorRef<DatabaseReply> replyTo) {
+    private DatabaseStep.Go cancel(Existing database, LongOperation operation, ActorRef<DatabaseReply> replyTo) {
         String name = database.spec().tenant() + "/" + database.spec().name();
         return switch (operation.kind()) {
             case RESTORE, RESET, BUILD_CHANGE, UPGRADE, MOVE ->
@@ -62,7 +62,7 @@ public record OperationCancellation(
         };
     }
 
-    private Step.Go cancelPoint(Existing database, LongOperation operation, ActorRef<DatabaseReply> replyTo) {
+    private DatabaseStep.Go cancelPoint(Existing database, LongOperation operation, ActorRef<DatabaseReply> replyTo) {
         RestorePoint point = database.timelines().points().stream()
                 .filter(one -> one.timelineId().equals(operation.id()))
                 .findFirst()
@@ -78,7 +78,7 @@ public record OperationCancellation(
                 : status.acceptAfter(history.points().cancel(point), replyTo);
     }
 
-    private Step.Go refuse(ActorRef<DatabaseReply> replyTo, String reason) {
+    private DatabaseStep.Go refuse(ActorRef<DatabaseReply> replyTo, String reason) {
         return actor.reply(replyTo, new DatabaseReply.Conflict(reason));
     }
 }

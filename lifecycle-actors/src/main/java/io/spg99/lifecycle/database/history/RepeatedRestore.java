@@ -6,7 +6,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.postgres.wal.TimelineId;
 import java.util.Optional;
 import java.util.stream.Stream;
 

@@ -9,7 +9,7 @@ import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
@@ -18,29 +18,29 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.Trial;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.history.RestoreStage.Trigger;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.status.OperationTracker;
+import io.spg99.lifecycle.database.timeline.HistoryWindow;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
-import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.preflight.Action;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.preflight.Obstacle;
+import io.spg99.lifecycle.preflight.PreflightFact;
+import io.spg99.postgres.MissingBuildException;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.postgres.MissingBuildException;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -171,7 +171,7 @@ public final class Restoration {
                 .map(RestoreStarted::wanted);
     }
 
-    private Action action(Existing database) {
+    private HistoryAction action(Existing database) {
         return RestoreChecks.action(database, running(database));
     }
 
@@ -191,12 +191,12 @@ public final class Restoration {
         return groupMove(database).filter(GroupMove::lost).isPresent();
     }
 
-    public Step.Go onRestore(Existing database, Database.Restore restore) {
+    public DatabaseStep.Go onRestore(Existing database, Database.Restore restore) {
         return answerIfRepeated(database, restore.timeline(), restore.replyTo())
                 .orElseGet(() -> onNewRestore(database, restore));
     }
 
-    private Step.Go onNewRestore(Existing database, Database.Restore restore) {
+    private DatabaseStep.Go onNewRestore(Existing database, Database.Restore restore) {
         Copy asked = restore.from();
         Optional<Obstacle> obstacle = checks.ofRestore(database, asked);
         if (obstacle.isPresent()) {
@@ -212,12 +212,12 @@ public final class Restoration {
         return start(database, from, timeline, restore.extensions(), restore.replyTo());
     }
 
-    public Step.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
+    public DatabaseStep.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
         return answerIfRepeated(database, change.timeline(), change.replyTo())
                 .orElseGet(() -> onNewMove(database, change));
     }
 
-    private Step.Go onNewMove(Existing database, Database.ChangeGroup change) {
+    private DatabaseStep.Go onNewMove(Existing database, Database.ChangeGroup change) {
         GroupMove move = change.move();
         if (Moves.isUnderWay(database, move)) {
             return actor.reply(
@@ -234,7 +234,7 @@ public final class Restoration {
                         change.replyTo()));
     }
 
-    private Optional<Step.Go> answerIfRepeated(
+    private Optional<DatabaseStep.Go> answerIfRepeated(
             Existing database, TimelineId timeline, ActorRef<DatabaseReply> replyTo) {
         return new RepeatedRestore(database, timeline).answer(status).map(reply -> actor.reply(replyTo, reply));
     }
@@ -242,17 +242,17 @@ public final class Restoration {
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
     private void noteLosses(Existing database) {
         List<String> logins = seal.map(SealResult.Made::missingLogins).orElse(List.of());
-        List<Fact> missing = new ArrayList<>();
-        logins.forEach(role -> missing.add(new Fact.MissingLogin(role)));
-        seal.ifPresent(made -> missing.addAll(Fact.ofEffects(made.sealed())));
+        List<PreflightFact> missing = new ArrayList<>();
+        logins.forEach(role -> missing.add(new PreflightFact.MissingLogin(role)));
+        seal.ifPresent(made -> missing.addAll(PreflightFact.ofEffects(made.sealed())));
         seal.filter(SealResult.Made::hasJobs)
-                .ifPresent(made -> missing.add(
-                        new Fact.Jobs(database.spec().tenant(), database.spec().name())));
+                .ifPresent(made -> missing.add(new PreflightFact.Jobs(
+                        database.spec().tenant(), database.spec().name())));
         status.operations()
                 .setLosses(checks.check(database, running(database), missing).losses());
     }
 
-    private Step.Go start(
+    private DatabaseStep.Go start(
             Existing database, Copy from, TimelineId timeline, List<String> used, ActorRef<DatabaseReply> replyTo) {
         String what = Moves.describe(database, from);
         Optional<Trial> trial = from.build().map(build -> SealPlans.newTrial(database, storage.known(database), build));
@@ -260,7 +260,7 @@ public final class Restoration {
         // No abandoned timeline is deleted during a restore.
         trial.ifPresent(tried -> events.add(new RestorePointRemoved(tried.timelineId(), actor.now())));
         events.add(new RestoreStarted(timeline.value(), from.withBuild(Optional.empty()), actor.now(), trial));
-        return new Step.Go(what + " requested", events, state -> {
+        return new DatabaseStep.Go(what + " requested", events, state -> {
             failures = 0;
             extensions = Optional.of(used);
             actor.log().info("{} requested", what);
@@ -271,7 +271,7 @@ public final class Restoration {
             if (Moves.isUpgrade(database, from)) {
                 answer(state);
             } else {
-                actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
+                actor.timers().start(DatabaseTimer.RESTORE_ANSWER, ANSWER_LIMIT);
             }
         });
     }
@@ -290,35 +290,39 @@ public final class Restoration {
     void answer(DatabaseReply reply) {
         caller.ifPresent(replyTo -> actor.answer(replyTo, reply));
         caller = Optional.empty();
-        actor.timers().cancel(Timer.RESTORE_ANSWER);
+        actor.timers().cancel(DatabaseTimer.RESTORE_ANSWER);
     }
 
-    Step.Go proceed(Existing database) {
+    DatabaseStep.Go proceed(Existing database) {
         if (!TimelineFacts.isBeingReplaced(database, actor.services())) {
-            return Step.act(() -> answer(database));
+            return DatabaseStep.act(() -> answer(database));
         }
         watchPause(database);
-        boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
+        boolean paused = actor.timers().isActive(DatabaseTimer.RESTORE_PAUSE);
         return switch (stage) {
             case IDLE ->
                 paused
-                        ? Step.NOTHING
-                        : Step.act(() -> request(database).ifPresent(request -> begin(database, request)));
-            case CHECKING, TRYING, SEALING -> Step.NOTHING;
-            case QUIESCING, QUIESCING_FROZEN -> paused && !database.isAsleep() ? Step.NOTHING : quiesce(database);
+                        ? DatabaseStep.NOTHING
+                        : DatabaseStep.act(() -> request(database).ifPresent(request -> begin(database, request)));
+            case CHECKING, TRYING, SEALING -> DatabaseStep.NOTHING;
+            case QUIESCING, QUIESCING_FROZEN ->
+                paused && !database.isAsleep() ? DatabaseStep.NOTHING : quiesce(database);
             case SWITCHING, SWITCHING_FROZEN ->
-                paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, seal.orElseThrow());
+                paused && !database.isAsleep() ? DatabaseStep.NOTHING : switchOver(database, seal.orElseThrow());
         };
     }
 
     /** The time counts from the event, so that a restart of the actor does not extend it. */
     private void watchPause(Existing database) {
         Optional<Duration> limit = running(database).flatMap(Copy::maxPause);
-        if (limit.isPresent() && !isInTrial(database) && !actor.timers().isActive(Timer.MAX_PAUSE)) {
+        if (limit.isPresent() && !isInTrial(database) && !actor.timers().isActive(DatabaseTimer.MAX_PAUSE)) {
             Duration passed = Duration.between(
                     database.timelines().restoring().orElseThrow().at(), actor.now());
             long millis = limit.get().toMillis();
-            actor.timers().start(Timer.MAX_PAUSE, Duration.ofMillis(Math.clamp(millis - passed.toMillis(), 0, millis)));
+            actor.timers()
+                    .start(
+                            DatabaseTimer.MAX_PAUSE,
+                            Duration.ofMillis(Math.clamp(millis - passed.toMillis(), 0, millis)));
         }
     }
 
@@ -339,17 +343,17 @@ public final class Restoration {
 
     // ---- before the seal of a move ------------------------------------------------------------------------------
 
-    Step.Go onMoveProbed(Existing database, HistoryEvent.MoveProbed probed) {
+    DatabaseStep.Go onMoveProbed(Existing database, HistoryEvent.MoveProbed probed) {
         if (!awaits(RestoreStage.CHECKING, probed.timeline())) {
             return actor.ignoreStale(probed);
         }
-        if (!(probed.outcome() instanceof Outcome.Ok<List<Fact>> facts)) {
+        if (!(probed.outcome() instanceof Outcome.Ok<List<PreflightFact>> facts)) {
             return onSealFailed(database, Outcome.why(probed.outcome()), false);
         }
         return checks.check(database, running(database), facts.value())
                 .obstacle()
                 .map(obstacle -> fail(database, obstacle.message()))
-                .orElseGet(() -> Step.act(() -> {
+                .orElseGet(() -> DatabaseStep.act(() -> {
                     if (isInTrial(database)) {
                         startTrial(request(database).orElseThrow());
                     } else {
@@ -365,9 +369,9 @@ public final class Restoration {
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
-    private Step.Go onTrialPassed(Existing database) {
+    private DatabaseStep.Go onTrialPassed(Existing database) {
         RestoreStarted move = database.timelines().restoring().orElseThrow();
-        return Step.go(
+        return DatabaseStep.go(
                 "the trial has passed",
                 state -> {
                     failures = 0;
@@ -380,20 +384,21 @@ public final class Restoration {
     private void startQuiescing(Existing database) {
         advance(Trigger.QUIESCE);
         wakesAfterwards |= database.lifecycle() == Lifecycle.READY;
-        actor.timers().start(Timer.RESTORE_DEADLINE, leavesLostGroup(database) ? LOST_GROUP_WAIT : SWITCH_LIMIT);
+        actor.timers()
+                .start(DatabaseTimer.RESTORE_DEADLINE, leavesLostGroup(database) ? LOST_GROUP_WAIT : SWITCH_LIMIT);
         actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
     }
 
-    private Step.Go quiesce(Existing database) {
+    private DatabaseStep.Go quiesce(Existing database) {
         if (database.lifecycle() != Lifecycle.CREATING && !archiving.isComplete(database)) {
             return endWriter(database, leavesLostGroup(database) ? DRAIN : MOVE_DRAIN);
         }
         return sealMove(database);
     }
 
-    private Step.Go sealMove(Existing database) {
-        actor.timers().cancel(Timer.RESTORE_DEADLINE);
-        return Step.act(() -> request(database).ifPresent(request -> seal(database, request)));
+    private DatabaseStep.Go sealMove(Existing database) {
+        actor.timers().cancel(DatabaseTimer.RESTORE_DEADLINE);
+        return DatabaseStep.act(() -> request(database).ifPresent(request -> seal(database, request)));
     }
 
     // ---- the seal -----------------------------------------------------------------------------------------------
@@ -429,7 +434,7 @@ public final class Restoration {
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
-    Step.Go onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
+    DatabaseStep.Go onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
         if (!awaits(RestoreStage.SEALING, ended.timeline()) && !awaits(RestoreStage.TRYING, ended.timeline())) {
             return actor.ignoreStale(ended);
         }
@@ -453,17 +458,17 @@ public final class Restoration {
         };
     }
 
-    private Step.Go onSealMade(Existing database, SealResult.Made made) {
-        return Step.act(() -> {
+    private DatabaseStep.Go onSealMade(Existing database, SealResult.Made made) {
+        return DatabaseStep.act(() -> {
             advance(Trigger.SEALED);
             seal = Optional.of(made);
             noteLosses(database);
-            actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
+            actor.timers().start(DatabaseTimer.RESTORE_DEADLINE, SWITCH_LIMIT);
         });
     }
 
     /** A recovery never gives up, because the database has nothing else. */
-    private Step.Go onSealFailed(Existing database, String reason, boolean refused) {
+    private DatabaseStep.Go onSealFailed(Existing database, String reason, boolean refused) {
         failures++;
         actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);
         boolean recovery = TimelineFacts.needsRecovery(database, actor.services());
@@ -481,12 +486,12 @@ public final class Restoration {
 
         Duration pause =
                 refused ? actor.timings().errorPause() : actor.timings().backOff(failures);
-        return Step.act(() -> actor.timers().start(Timer.RESTORE_PAUSE, pause));
+        return DatabaseStep.act(() -> actor.timers().start(DatabaseTimer.RESTORE_PAUSE, pause));
     }
 
     // ---- the switch ---------------------------------------------------------------------------------------------
 
-    private Step.Go switchOver(Existing database, SealResult.Made made) {
+    private DatabaseStep.Go switchOver(Existing database, SealResult.Made made) {
         Sealed sealed = made.sealed();
         if (TimelineFacts.needsRecovery(database, actor.services()) || leavesLostGroup(database)) {
             return replace(
@@ -497,7 +502,7 @@ public final class Restoration {
                     database,
                     sealed,
                     replacement(database, made),
-                    Window.archivedEnd(database, storage.known(database)));
+                    HistoryWindow.archivedEnd(database, storage.known(database)));
         }
         return endWriter(database, DRAIN);
     }
@@ -514,15 +519,15 @@ public final class Restoration {
     }
 
     /** @param drain the time in which running transactions may finish */
-    private Step.Go endWriter(Existing database, Duration drain) {
+    private DatabaseStep.Go endWriter(Existing database, Duration drain) {
         wakesAfterwards |= database.lifecycle() == Lifecycle.READY;
         if (!stage.isFrozen()
                 && stopping.canDrain(database)
                 && !database.scaleState().hasCandidate()) {
             advance(Trigger.FREEZE);
             pools.freeze(database, SWITCH_LIMIT);
-            actor.timers().start(Timer.RESTORE_PAUSE, drain);
-            return Step.NOTHING;
+            actor.timers().start(DatabaseTimer.RESTORE_PAUSE, drain);
+            return DatabaseStep.NOTHING;
         }
         return stopping.stopForRestore(database);
     }
@@ -535,10 +540,10 @@ public final class Restoration {
     }
 
     public void onDrained() {
-        actor.timers().cancel(Timer.RESTORE_PAUSE);
+        actor.timers().cancel(DatabaseTimer.RESTORE_PAUSE);
     }
 
-    private Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
+    private DatabaseStep.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
         noteLosses(database);
         boolean moves = running(database).filter(Moves::isMove).isPresent();
         return timelineSwitch
@@ -565,36 +570,36 @@ public final class Restoration {
     private void end(Trigger how) {
         advance(how);
         status.setRestoreTrouble(Optional.empty());
-        actor.timers().cancel(Timer.RESTORE_PAUSE);
-        actor.timers().cancel(Timer.RESTORE_DEADLINE);
-        actor.timers().cancel(Timer.MAX_PAUSE);
+        actor.timers().cancel(DatabaseTimer.RESTORE_PAUSE);
+        actor.timers().cancel(DatabaseTimer.RESTORE_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.MAX_PAUSE);
     }
 
     // ---- a restore that fails or is cancelled -------------------------------------------------------------------
 
-    Step.Go onDeadline(Existing database) {
+    DatabaseStep.Go onDeadline(Existing database) {
         if (!(stage.isSwitching() || stage.isQuiescing()) || TimelineFacts.needsRecovery(database, actor.services())) {
-            return actor.ignoreStale(Timer.RESTORE_DEADLINE);
+            return actor.ignoreStale(DatabaseTimer.RESTORE_DEADLINE);
         }
         if (stage.isQuiescing() && leavesLostGroup(database)) {
             return database.isAsleep() && !archiving.isCompleting()
                     ? sealMove(database)
-                    : Step.act(() -> actor.timers().start(Timer.RESTORE_DEADLINE, LOST_GROUP_WAIT));
+                    : DatabaseStep.act(() -> actor.timers().start(DatabaseTimer.RESTORE_DEADLINE, LOST_GROUP_WAIT));
         }
         String cause = archiving.whyBehind().orElse("the writer did not end, or the Safekeepers did not answer");
         return fail(
                 database, "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause);
     }
 
-    Step.Go onMaxPause(Existing database) {
+    DatabaseStep.Go onMaxPause(Existing database) {
         return running(database)
                 .flatMap(Copy::maxPause)
                 .map(limit -> "it needs a longer pause than its max_pause of " + limit.toSeconds() + " s")
                 .map(cause -> stoppingSeal(() -> fail(database, cause)))
-                .orElseGet(() -> actor.ignoreStale(Timer.MAX_PAUSE));
+                .orElseGet(() -> actor.ignoreStale(DatabaseTimer.MAX_PAUSE));
     }
 
-    private Step.Go fail(Existing database, String cause) {
+    private DatabaseStep.Go fail(Existing database, String cause) {
         String step = stage == RestoreStage.TRYING ? " in its trial" : "";
         String reason =
                 "the " + describe(database) + " has failed" + step + ", and the database is unchanged: " + cause;
@@ -602,13 +607,13 @@ public final class Restoration {
     }
 
     /** The restore or the move must be running. */
-    Step.Go cancel(Existing database) {
+    DatabaseStep.Go cancel(Existing database) {
         String reason = "the " + describe(database) + " was cancelled, and the database is unchanged";
         return stoppingSeal(() -> giveUp(database, new RestoreFailed(reason, actor.now(), true)));
     }
 
     /** {@link Expiry} deletes the new timeline too, but may wait for other work. */
-    private Step.Go stoppingSeal(Supplier<Step.Go> end) {
+    private DatabaseStep.Go stoppingSeal(Supplier<DatabaseStep.Go> end) {
         Optional<TimelineId> sealing =
                 awaited.filter(timeline -> stage == RestoreStage.SEALING || stage == RestoreStage.TRYING);
         return end.get().andThen(state -> sealing.ifPresent(timeline -> Seals.stop(actor, timeline)));
@@ -622,11 +627,11 @@ public final class Restoration {
      * The new timeline is deleted only after this event. Another incarnation of the actor may have completed the restore
      * meanwhile, and the journal then refuses the event.
      */
-    private Step.Go giveUp(Existing database, RestoreFailed event) {
+    private DatabaseStep.Go giveUp(Existing database, RestoreFailed event) {
         boolean heldWakes = holdsWakes(database);
         boolean thaws = isDraining(database) && !stopping.isLeaving();
         end(Trigger.GIVE_UP);
-        return Step.go(
+        return DatabaseStep.go(
                 event.reason(),
                 state -> {
                     answer(new DatabaseReply.Conflict(event.reason()));

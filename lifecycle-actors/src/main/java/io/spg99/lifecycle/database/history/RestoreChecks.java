@@ -7,11 +7,11 @@ import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.preflight.Action;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.lifecycle.preflight.Preflight;
-import io.spg99.lifecycle.preflight.Verdict;
+import io.spg99.lifecycle.preflight.PreflightFact;
+import io.spg99.lifecycle.preflight.PreflightVerdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,25 +26,27 @@ record RestoreChecks(DatabaseContext actor, StorageProgress storage) {
 
     Optional<Obstacle> ofMove(Existing database, GroupMove move) {
         boolean stranded = Moves.isStranded(database, move) && !TimelineFacts.needsRecovery(database, actor.services());
-        List<Fact> facts = new ArrayList<>(stranded ? List.of() : StateFacts.forReplacing(database, actor.services()));
+        List<PreflightFact> facts =
+                new ArrayList<>(stranded ? List.of() : StateFacts.forReplacing(database, actor.services()));
         if (!actor.histories().isReachable()) {
-            facts.add(Fact.Plain.NO_PAGESERVER);
+            facts.add(PreflightFact.Plain.NO_PAGESERVER);
         }
         // A database without a base has no timeline to move yet, and the facts above refuse it.
         return database.base().isPresent()
                 ? ofRequest(database, SealPlans.move(database, move), facts)
-                : Preflight.check(Action.MOVE, facts).obstacle();
+                : Preflight.check(HistoryAction.MOVE, facts).obstacle();
     }
 
-    private Optional<Obstacle> ofRequest(Existing database, Copy asked, List<Fact> facts) {
-        List<Fact> all = Stream.concat(facts.stream(), StateFacts.ofRequest(database, asked).stream())
+    private Optional<Obstacle> ofRequest(Existing database, Copy asked, List<PreflightFact> facts) {
+        List<PreflightFact> all = Stream.concat(facts.stream(), StateFacts.ofRequest(database, asked).stream())
                 .toList();
         return check(database, Optional.of(asked), all).obstacle();
     }
 
     /** @param from empty for the recovery of a platform */
-    static Action action(Existing database, Optional<Copy> from) {
-        return from.map(copy -> Action.of(copy, database.spec().databaseId())).orElse(Action.RECOVERY);
+    static HistoryAction action(Existing database, Optional<Copy> from) {
+        return from.map(copy -> HistoryAction.of(copy, database.spec().databaseId()))
+                .orElse(HistoryAction.RECOVERY);
     }
 
     /**
@@ -52,7 +54,7 @@ record RestoreChecks(DatabaseContext actor, StorageProgress storage) {
      *
      * @param from empty for the recovery of a platform
      */
-    Verdict check(Existing database, Optional<Copy> from, List<? extends Fact> facts) {
+    PreflightVerdict check(Existing database, Optional<Copy> from, List<? extends PreflightFact> facts) {
         return Preflight.check(
                 action(database, from),
                 Stream.concat(

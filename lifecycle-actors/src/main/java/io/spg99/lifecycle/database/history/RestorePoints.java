@@ -4,20 +4,20 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.status.OperationTracker;
 import io.spg99.lifecycle.database.timeline.PointPlan;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.postgres.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ final class RestorePoints {
     }
 
     /** @param id that of the point which is to be created or deleted */
-    Step.Go onRequest(
+    DatabaseStep.Go onRequest(
             Existing database, PointRequest request, Optional<TimelineId> id, ActorRef<HistoryReply> replyTo) {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return reply(replyTo, new HistoryReply.Conflict("the database is being deleted"));
@@ -75,7 +75,7 @@ final class RestorePoints {
                 create(database, create, id.orElseGet(() -> SealPlans.id(UUID.randomUUID())), replyTo);
             case PointRequest.Show show -> show(database, show.name(), replyTo);
             case PointRequest.NotKeptBy other ->
-                Step.act(() -> answer(
+                DatabaseStep.act(() -> answer(
                         database,
                         new PointPlan(database)
                                 .notKeptBy(other.schedule(), actor.now())
@@ -100,27 +100,33 @@ final class RestorePoints {
         };
     }
 
-    private Step.Go withPoint(
-            Existing database, String name, ActorRef<HistoryReply> replyTo, Function<RestorePoint, Step.Go> action) {
+    private DatabaseStep.Go withPoint(
+            Existing database,
+            String name,
+            ActorRef<HistoryReply> replyTo,
+            Function<RestorePoint, DatabaseStep.Go> action) {
         return database.timelines()
                 .point(name, actor.deletionTime())
                 .map(action)
                 .orElseGet(() -> reply(replyTo, new HistoryReply.NoSuchPoint()));
     }
 
-    private Step.Go show(Existing database, Optional<String> name, ActorRef<HistoryReply> replyTo) {
+    private DatabaseStep.Go show(Existing database, Optional<String> name, ActorRef<HistoryReply> replyTo) {
         if (name.isPresent()) {
             return withPoint(
-                    database, name.get(), replyTo, point -> Step.act(() -> answer(database, List.of(point), replyTo)));
+                    database,
+                    name.get(),
+                    replyTo,
+                    point -> DatabaseStep.act(() -> answer(database, List.of(point), replyTo)));
         }
         List<RestorePoint> all = database.timelines().points().reversed().stream()
                 .filter(point -> !point.hasExpired(actor.deletionTime()))
                 .toList();
-        return Step.act(() -> answer(database, all, replyTo));
+        return DatabaseStep.act(() -> answer(database, all, replyTo));
     }
 
-    private Step.Go change(RestorePoint changed, ActorRef<HistoryReply> replyTo) {
-        return Step.go(
+    private DatabaseStep.Go change(RestorePoint changed, ActorRef<HistoryReply> replyTo) {
+        return DatabaseStep.go(
                 "a restore point's expiry was changed",
                 state -> answer(state, List.of(changed), replyTo),
                 new RestorePointSet(changed, actor.now()));
@@ -133,20 +139,20 @@ final class RestorePoints {
         return (closes ? point.closed(database.duePoint(), actor.now()) : point).expiring(time);
     }
 
-    private Step.Go delete(Existing database, RestorePoint point, ActorRef<HistoryReply> replyTo) {
+    private DatabaseStep.Go delete(Existing database, RestorePoint point, ActorRef<HistoryReply> replyTo) {
         return remove(point, "was deleted")
                 .andThen(state -> actor.answer(replyTo, views(database, List.of(point), Map.of())));
     }
 
-    Step.Go cancel(RestorePoint point) {
+    DatabaseStep.Go cancel(RestorePoint point) {
         return remove(point, "was cancelled");
     }
 
-    private Step.Go create(
+    private DatabaseStep.Go create(
             Existing database, PointRequest.Create create, TimelineId id, ActorRef<HistoryReply> replyTo) {
         Optional<RestorePoint> begun = find(database, id);
         if (begun.isPresent()) {
-            return Step.act(() -> answer(database, List.of(begun.get()), replyTo));
+            return DatabaseStep.act(() -> answer(database, List.of(begun.get()), replyTo));
         }
         Optional<String> refusal = refusal(database, create, id);
         if (refusal.isPresent()) {
@@ -161,11 +167,11 @@ final class RestorePoints {
                 create.expiresAt(),
                 Optional.empty(),
                 Optional.empty());
-        return Step.go(
+        return DatabaseStep.go(
                 "a restore point was requested",
                 state -> {
                     if (creators.isEmpty()) {
-                        actor.timers().start(Timer.POINT_ANSWER, ANSWER_LIMIT);
+                        actor.timers().start(DatabaseTimer.POINT_ANSWER, ANSWER_LIMIT);
                     }
                     creators.put(point.timeline(), replyTo);
                 },
@@ -188,11 +194,11 @@ final class RestorePoints {
     }
 
     /** Begins the next seal. Returns the step that removes a point, if one has expired. */
-    Optional<Step.Go> proceed(Existing database) {
+    Optional<DatabaseStep.Go> proceed(Existing database) {
         if (database.lifecycle() == Lifecycle.CREATING) {
             return Optional.empty();
         }
-        if (!sealing && !actor.timers().isActive(Timer.POINT_PAUSE)) {
+        if (!sealing && !actor.timers().isActive(DatabaseTimer.POINT_PAUSE)) {
             database.timelines().unsealedPoint().ifPresent(point -> seal(database, point));
         }
         return database.timelines().points().stream()
@@ -208,7 +214,7 @@ final class RestorePoints {
                 outcome -> new HistoryEvent.PointSealEnded(point.timeline(), outcome));
     }
 
-    Step.Go onSealEnded(Existing database, HistoryEvent.PointSealEnded ended) {
+    DatabaseStep.Go onSealEnded(Existing database, HistoryEvent.PointSealEnded ended) {
         sealing = false;
         Optional<RestorePoint> point = find(database, ended.timeline());
         // While the timeline of a restore is created, nothing can be persisted. The seal is repeated afterwards.
@@ -222,7 +228,7 @@ final class RestorePoints {
         return switch (ok.value()) {
             case SealResult.Refused refused -> giveUp(point.get(), refused.reason());
             case SealResult.Made made ->
-                Step.go(
+                DatabaseStep.go(
                         "a restore point is ready",
                         state -> answerCreator(state, ended.timeline()),
                         new RestorePointSet(point.get().sealed(made.sealed()), actor.now()));
@@ -230,26 +236,26 @@ final class RestorePoints {
     }
 
     /** Nobody could create the point of an upgrade again, so its seal outlasts an outage. */
-    private Step.Go retry(Existing database, RestorePoint point, String reason) {
+    private DatabaseStep.Go retry(Existing database, RestorePoint point, String reason) {
         if (++failures >= MOST_ATTEMPTS && !UpgradePoints.includes(database, point)) {
             failures = 0;
             return giveUp(point, reason);
         }
         actor.log().warn("the seal of a restore point has failed, will retry: tries={} reason={}", failures, reason);
-        return Step.act(
-                () -> actor.timers().start(Timer.POINT_PAUSE, actor.timings().backOff(failures)));
+        return DatabaseStep.act(() ->
+                actor.timers().start(DatabaseTimer.POINT_PAUSE, actor.timings().backOff(failures)));
     }
 
-    private Step.Go giveUp(RestorePoint point, String reason) {
+    private DatabaseStep.Go giveUp(RestorePoint point, String reason) {
         actor.log().warn("cannot create a restore point: name={} reason={}", point.name(), reason);
         operations.markFailed(point.timelineId());
         return remove(point, RestorePoint.CANNOT_BE_CREATED + reason);
     }
 
     /** @param what completes a sentence about the point */
-    private Step.Go remove(RestorePoint point, String what) {
+    private DatabaseStep.Go remove(RestorePoint point, String what) {
         String reason = "the restore point \"" + point.name() + "\" " + what;
-        return Step.go(
+        return DatabaseStep.go(
                 reason,
                 state -> takeCreator(point.timeline())
                         .ifPresent(replyTo -> actor.answer(replyTo, new HistoryReply.Conflict(reason))),
@@ -309,7 +315,7 @@ final class RestorePoints {
                 .toList());
     }
 
-    private Step.Go reply(ActorRef<HistoryReply> replyTo, HistoryReply reply) {
-        return Step.act(() -> actor.answer(replyTo, reply));
+    private DatabaseStep.Go reply(ActorRef<HistoryReply> replyTo, HistoryReply reply) {
+        return DatabaseStep.act(() -> actor.answer(replyTo, reply));
     }
 }

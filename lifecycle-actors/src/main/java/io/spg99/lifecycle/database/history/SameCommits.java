@@ -3,13 +3,13 @@ package io.spg99.lifecycle.database.history;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.database.timeline.PointPlan.Wanted;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.Source;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineHistories;
-import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -24,7 +24,7 @@ final class SameCommits {
 
     static CompletionStage<Boolean> check(
             TimelineHistories histories, Optional<RestorePoint> newest, Wanted wanted, Instant now) {
-        Source source = wanted.source();
+        LocatedMoment source = wanted.source();
         Optional<RestorePoint> comparable = newest.filter(point -> precedes(point, source, wanted.first()));
         if (comparable.isEmpty()) {
             return completedStage(false);
@@ -52,7 +52,7 @@ final class SameCommits {
     }
 
     /** After a restore, the positions and commits of two timelines say nothing about each other. */
-    private static boolean precedes(RestorePoint point, Source source, Instant first) {
+    private static boolean precedes(RestorePoint point, LocatedMoment source, Instant first) {
         return point.from().base().timelineId().equals(source.base().timelineId())
                 && !point.from().at().orElseThrow().isAfter(first);
     }

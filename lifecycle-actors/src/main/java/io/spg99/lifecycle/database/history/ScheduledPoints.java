@@ -1,17 +1,20 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.base.thread.Delay;
+import io.spg99.base.time.ClusterClock;
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ScheduleAdvanced;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.OperationTracker;
 import io.spg99.lifecycle.database.timeline.PointPlan;
@@ -23,9 +26,6 @@ import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.DuePoint;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.thread.Delay;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.time.DeletionTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -110,13 +110,13 @@ final class ScheduledPoints {
      * Starts what is due, and returns the step that has events to persist. A running database must not wait for an
      * unavailable journal, so it persists only after a write to the catalog, which is in the same database.
      */
-    Optional<Step.Go> proceed(Existing database) {
+    Optional<DatabaseStep.Go> proceed(Existing database) {
         boolean mayPersist = database.isAsleep() || catalogAnswered;
         catalogAnswered = false;
         if (database.lifecycle() == Lifecycle.CREATING || database.scaleState().frozen()) {
             return Optional.empty();
         }
-        Optional<Step.Go> step = delete(database).or(() -> make(database));
+        Optional<DatabaseStep.Go> step = delete(database).or(() -> make(database));
         if (step.isPresent() && !mayPersist && !awaitsCatalog) {
             awaitsCatalog = true;
             projection.project(database);
@@ -131,7 +131,7 @@ final class ScheduledPoints {
         return catalogAnswered;
     }
 
-    private Optional<Step.Go> delete(Existing database) {
+    private Optional<DatabaseStep.Go> delete(Existing database) {
         PointPlan plan = new PointPlan(database);
         DeletionTime time = actor.deletionTime();
         return plan.nextToDelete()
@@ -139,16 +139,16 @@ final class ScheduledPoints {
                 .map(point -> remove(point, "is no longer kept by the schedule"));
     }
 
-    private Step.Go remove(RestorePoint point, String what) {
-        return Step.go(
+    private DatabaseStep.Go remove(RestorePoint point, String what) {
+        return DatabaseStep.go(
                 "the restore point \"" + point.name() + "\" " + what,
                 state -> {},
                 new RestorePointRemoved(point.timelineId(), actor.now()));
     }
 
-    private Optional<Step.Go> make(Existing database) {
+    private Optional<DatabaseStep.Go> make(Existing database) {
         if (ended.isPresent()) {
-            Optional<Step.Go> last = finish(database, ended.get());
+            Optional<DatabaseStep.Go> last = finish(database, ended.get());
             if (last.isPresent()) {
                 return last;
             }
@@ -156,7 +156,7 @@ final class ScheduledPoints {
             ended = Optional.empty();
             pause();
         }
-        if (waiting || actor.timers().isActive(Timer.SCHEDULE_PAUSE)) {
+        if (waiting || actor.timers().isActive(DatabaseTimer.SCHEDULE_PAUSE)) {
             return Optional.empty();
         }
         Optional<RestorePoint> unsealed = database.timelines().unsealedScheduled();
@@ -184,11 +184,11 @@ final class ScheduledPoints {
     }
 
     /** The clock was set back. Without this step, no point would be made until it shows the wrong date again. */
-    private Step.Go beginAgain(Existing database) {
+    private DatabaseStep.Go beginAgain(Existing database) {
         List<DatabaseEvent> events = closeNewest(database);
         events.add(
                 new ScheduleAdvanced(Optional.of(DuePoint.after(actor.now(), database.pointSchedule())), actor.now()));
-        return new Step.Go("the clock was set back", events, state -> {});
+        return new DatabaseStep.Go("the clock was set back", events, state -> {});
     }
 
     private List<DatabaseEvent> closeNewest(Existing database) {
@@ -221,22 +221,22 @@ final class ScheduledPoints {
         }
     }
 
-    private Step.Go skip(Existing database, Wanted wanted) {
+    private DatabaseStep.Go skip(Existing database, Wanted wanted) {
         Optional<DuePoint> next = new PointPlan(database).dueAfter(wanted.source(), storage.known(database));
-        return Step.go(
+        return DatabaseStep.go(
                 "the newest scheduled restore point has all commits",
                 state -> onSucceeded(),
                 new ScheduleAdvanced(next, actor.now()));
     }
 
-    private Step.Go create(Existing database, Wanted wanted) {
+    private DatabaseStep.Go create(Existing database, Wanted wanted) {
         RestorePoint point = RestorePoint.ofSchedule(
                 new PointPlan(database).freeName(wanted, actor.deletionTime()),
                 SealPlans.id(UUID.randomUUID()),
                 wanted.source(),
                 wanted.first(),
                 actor.now());
-        return Step.go(
+        return DatabaseStep.go(
                 "a scheduled restore point is due",
                 state -> comparison = Optional.empty(),
                 new RestorePointSet(point, actor.now()));
@@ -260,7 +260,7 @@ final class ScheduledPoints {
     }
 
     /** Returns empty if the point is gone. */
-    private Optional<Step.Go> finish(Existing database, HistoryEvent.ScheduledSealEnded seal) {
+    private Optional<DatabaseStep.Go> finish(Existing database, HistoryEvent.ScheduledSealEnded seal) {
         SealResult result = ((Outcome.Ok<SealResult>) seal.outcome()).value();
         return database.timelines()
                 .unsealedScheduled()
@@ -272,11 +272,11 @@ final class ScheduledPoints {
                 .map(step -> step.andThen(state -> ended = Optional.empty()));
     }
 
-    private Step.Go keep(Existing database, RestorePoint point, Sealed sealed) {
+    private DatabaseStep.Go keep(Existing database, RestorePoint point, Sealed sealed) {
         Instant now = actor.now();
         Instant moment = point.from().at().orElseThrow();
         if (database.duePoint().filter(due -> !due.periodEnd().isAfter(moment)).isEmpty()) {
-            return Step.go(
+            return DatabaseStep.go(
                     "the restore point of an earlier schedule is ready",
                     state -> onSucceeded(),
                     new RestorePointSet(point.sealed(sealed), now));
@@ -285,7 +285,7 @@ final class ScheduledPoints {
         if (point.followsSchedule()
                 && storage.known(database).backdating().isEmpty()
                 && SameCommits.afterSeal(database.timelines().newestScheduled(), point, sealed)) {
-            return Step.go(
+            return DatabaseStep.go(
                     "the restore point \"" + point.name() + "\" is not needed, because the database is unchanged",
                     state -> onSucceeded(),
                     new RestorePointRemoved(point.timelineId(), now),
@@ -297,10 +297,10 @@ final class ScheduledPoints {
         events.add(new RestorePointSet(
                 point.sealed(sealed).asNewest(sealed.lastCommitAt().filter(time -> ordered)), now));
         events.add(new ScheduleAdvanced(next, now));
-        return new Step.Go("a scheduled restore point is ready", events, state -> onSucceeded());
+        return new DatabaseStep.Go("a scheduled restore point is ready", events, state -> onSucceeded());
     }
 
-    private Step.Go giveUp(RestorePoint point, String reason) {
+    private DatabaseStep.Go giveUp(RestorePoint point, String reason) {
         operations.markFailed(point.timelineId());
         return remove(point, RestorePoint.CANNOT_BE_CREATED + reason).andThen(state -> {
             refused = point.from().at().orElseThrow();
@@ -324,6 +324,9 @@ final class ScheduledPoints {
     }
 
     private void pause() {
-        actor.timers().start(Timer.SCHEDULE_PAUSE, Delay.doubled(SHORTEST_PAUSE, LONGEST_PAUSE, Math.max(1, failures)));
+        actor.timers()
+                .start(
+                        DatabaseTimer.SCHEDULE_PAUSE,
+                        Delay.doubled(SHORTEST_PAUSE, LONGEST_PAUSE, Math.max(1, failures)));
     }
 }

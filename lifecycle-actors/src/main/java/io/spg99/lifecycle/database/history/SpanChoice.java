@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.database.history;
 
-import io.spg99.lifecycle.database.timeline.Window;
+import io.spg99.base.time.ClusterClock;
+import io.spg99.lifecycle.database.timeline.HistoryWindow;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.TimelineHistories;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -17,13 +17,13 @@ import java.util.stream.Stream;
  * Chooses the timeline for a time in a database that has several. The dates of the restores decide, unless the commits of
  * a nearby timeline show that a wrong clock gave such a date. It runs outside the actor.
  */
-record SpanChoice(TimelineHistories histories, Window window, Instant time) {
+record SpanChoice(TimelineHistories histories, HistoryWindow window, Instant time) {
 
     /** Each earlier timeline costs a listing of its commits. */
     private static final int MOST_EARLIER_SPANS = 4;
 
     /** @param doubts the positions that the time can mean; empty if it is not ambiguous */
-    record Choice(Window.Span span, List<Lsn> doubts) {
+    record Choice(HistoryWindow.Span span, List<Lsn> doubts) {
 
         Choice with(List<Lsn> more) {
             return new Choice(
@@ -33,8 +33,8 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
 
     /** The result never fails, because damage in another timeline must not prevent a restore. */
     CompletionStage<Choice> choose() {
-        List<Window.Span> spans = window.spans();
-        Window.Span dated = window.spanAt(time);
+        List<HistoryWindow.Span> spans = window.spans();
+        HistoryWindow.Span dated = window.spanAt(time);
         int index = spans.indexOf(dated);
         Choice usual = new Choice(dated, List.of());
         int next = index + 1;
@@ -57,7 +57,7 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
     }
 
     /** A clock that was behind may have dated several restores, and then the timelines between them show no error. */
-    private CompletionStage<List<Lsn>> doubtsOfEarlierSpans(Window.Span dated, int index) {
+    private CompletionStage<List<Lsn>> doubtsOfEarlierSpans(HistoryWindow.Span dated, int index) {
         CompletionStage<Choice> all = CompletableFuture.completedStage(new Choice(dated, List.of()));
         for (int back = 1; back <= MOST_EARLIER_SPANS; back++) {
             all = all.thenCombine(
@@ -74,8 +74,8 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
      * show that the date may be wrong. The result never fails.
      */
     CompletionStage<List<Lsn>> doubtsBeforeCreation() {
-        Window.Span first = window.spans().getFirst();
-        Window.Span dated = window.spanAt(time);
+        HistoryWindow.Span first = window.spans().getFirst();
+        HistoryWindow.Span dated = window.spanAt(time);
         Choice doubt = new Choice(first, List.of(first.first()));
         CompletionStage<Optional<Choice>> found = dated.equals(first)
                 ? ask(
@@ -88,7 +88,7 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
         return found.thenApply(choice -> choice.map(Choice::doubts).orElse(List.of()));
     }
 
-    private CompletionStage<Boolean> mayHaveBegunEarlier(Window.Span span, HistoryAnswer.Listed listed) {
+    private CompletionStage<Boolean> mayHaveBegunEarlier(HistoryWindow.Span span, HistoryAnswer.Listed listed) {
         boolean wasSetBack =
                 listed.commits().setBackTo().filter(span.since()::isAfter).isPresent();
         return wasSetBack || !ClusterClock.isAhead(span.since(), time)
@@ -97,7 +97,7 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
     }
 
     /** Adds to a refusal what the time can mean in one timeline. A listing has only the cut before the first setback. */
-    private CompletionStage<Choice> withCuts(Choice choice, Window.Span span) {
+    private CompletionStage<Choice> withCuts(Choice choice, HistoryWindow.Span span) {
         if (choice.doubts().isEmpty()) {
             return CompletableFuture.completedStage(choice);
         }
@@ -108,11 +108,11 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
     }
 
     private CompletionStage<Optional<Choice>> ask(
-            int index, BiFunction<Window.Span, HistoryAnswer.Listed, CompletionStage<Optional<Choice>>> judge) {
+            int index, BiFunction<HistoryWindow.Span, HistoryAnswer.Listed, CompletionStage<Optional<Choice>>> judge) {
         if (index < 0 || index >= window.spans().size()) {
             return CompletableFuture.completedStage(Optional.empty());
         }
-        Window.Span span = window.spans().get(index);
+        HistoryWindow.Span span = window.spans().get(index);
         return histories
                 .commits(span.base().timeline(), time, Optional.empty(), 0)
                 .thenCompose(listed -> judge.apply(span, listed))
@@ -123,7 +123,7 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
                         .filter(doubt -> isFuture(span.since())));
     }
 
-    private CompletionStage<Boolean> hasCommitsUpToTime(Window.Span span, HistoryAnswer.Listed listed) {
+    private CompletionStage<Boolean> hasCommitsUpToTime(HistoryWindow.Span span, HistoryAnswer.Listed listed) {
         Lsn cut = listed.earliest().orElse(span.first());
         boolean wasSetBack = listed.commits().setBackTo().filter(time::isAfter).isPresent();
         if (wasSetBack || !cut.isAfter(span.first())) {
@@ -136,7 +136,7 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
     }
 
     private Optional<Choice> ifBegunEarlier(
-            Window.Span dated, Window.Span later, HistoryAnswer.Listed listed, boolean hadCommits) {
+            HistoryWindow.Span dated, HistoryWindow.Span later, HistoryAnswer.Listed listed, boolean hadCommits) {
         Lsn cut = listed.earliest().orElse(later.first());
         if (hadCommits && isFuture(later.since())) {
             return Optional.of(new Choice(later, List.of()));
@@ -146,7 +146,8 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
     }
 
     /** A commit that is dated after a later restore shows a wrong clock, however near the time is. */
-    private Optional<Choice> ifEndedLater(Window.Span dated, Window.Span earlier, HistoryAnswer.Listed listed) {
+    private Optional<Choice> ifEndedLater(
+            HistoryWindow.Span dated, HistoryWindow.Span earlier, HistoryAnswer.Listed listed) {
         return listed.commits()
                 .lastCommitAt()
                 .filter(last -> last.isAfter(time) && ClusterClock.isAhead(last, dated.since()) && !isFuture(last))

@@ -6,7 +6,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Measures;
@@ -16,13 +16,13 @@ import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.model.Base;
-import io.spg99.lifecycle.model.JobSetting;
-import io.spg99.lifecycle.model.OutgoingConnections;
-import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.setting.JobSetting;
+import io.spg99.lifecycle.setting.OutgoingConnections;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,8 @@ public record TimelineSwitch(
         Runnable forgetTimeline) {
 
     /** Returns the step that persists the new timeline and then creates it on the Safekeepers. */
-    Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd, boolean stopsJobs) {
+    DatabaseStep.Go replace(
+            Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd, boolean stopsJobs) {
         Instant now = actor.now();
         Measures known = storage.known(database);
 
@@ -77,7 +78,7 @@ public record TimelineSwitch(
         if (!after.equals(withJobs)) {
             events.add(new DatabaseEvent.TunablesChanged(after, now));
         }
-        return new Step.Go(
+        return new DatabaseStep.Go(
                 describe(replacement, sealed),
                 events,
                 state -> onReplaced(state, database.made(), replacement.kind() != Replacement.Kind.RECOVERY));
@@ -86,7 +87,7 @@ public record TimelineSwitch(
     /** Whether the new timeline's data has come from another database, by this reset or by an earlier one. */
     private static boolean getsForeignData(Existing database, Replacement replacement) {
         boolean hasNow = OutgoingConnections.areOffByReset(database.spec());
-        Optional<Source> restored =
+        Optional<LocatedMoment> restored =
                 database.timelines().restoring().map(restore -> restore.from().source());
         return switch (replacement.kind()) {
             case RESET -> true;
@@ -102,7 +103,7 @@ public record TimelineSwitch(
     }
 
     /** A restore point is a timeline of its own. Its moment is in the oldest timeline that does not end before it. */
-    private static boolean has(Timelines.Former former, Source moment) {
+    private static boolean has(Timelines.Former former, LocatedMoment moment) {
         return moment.pointLsn()
                 .map(lsn -> !former.end().isBefore(lsn))
                 .orElseGet(() -> former.base().timelineId().equals(moment.base().timelineId()));

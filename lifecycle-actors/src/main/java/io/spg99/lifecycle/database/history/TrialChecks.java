@@ -4,20 +4,20 @@ import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
-import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.SealRequest;
-import io.spg99.storage.wal.TimelineId;
 import java.util.List;
 import java.util.Optional;
 
@@ -53,17 +53,17 @@ public final class TrialChecks {
         return last.filter(check -> check.state().equals(RUNNING));
     }
 
-    public Step.Go onRequest(Existing database, Database.Try request) {
+    public DatabaseStep.Go onRequest(Existing database, Database.Try request) {
         // The actor of a sleeping database would otherwise leave memory, and forget a check that is still awaited.
-        if (actor.timers().isActive(Timer.PASSIVATE)) {
-            actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
+        if (actor.timers().isActive(DatabaseTimer.PASSIVATE)) {
+            actor.timers().start(DatabaseTimer.PASSIVATE, actor.timings().passivateAfter());
         }
         Optional<Check> known = last.filter(check -> check.id().equals(request.id()));
         if (known.isPresent() || request.build().isEmpty()) {
             return answer(request, known.map(Check::state).orElse(UNKNOWN));
         }
         Optional<Obstacle> obstacle = Preflight.check(
-                        Action.BUILD_CHANGE, StateFacts.forReplacing(database, actor.services()))
+                        HistoryAction.BUILD_CHANGE, StateFacts.forReplacing(database, actor.services()))
                 .obstacle();
         if (obstacle.isPresent()) {
             return answer(request, new HistoryReply.Conflict(obstacle.get().message()));
@@ -74,14 +74,14 @@ public final class TrialChecks {
                         database, storage.known(database), request.build().get()),
                 SealRequest.Trial.CHECK);
         // This event marks the timeline as abandoned, so it is deleted later.
-        return Step.go(
+        return DatabaseStep.go(
                 "a check has begun",
                 state -> begin(request, seal),
                 new RestorePointRemoved(seal.timeline().value(), actor.now()));
     }
 
-    private Step.Go answer(Database.Try request, HistoryReply reply) {
-        return Step.act(() -> actor.answer(request.replyTo(), reply));
+    private DatabaseStep.Go answer(Database.Try request, HistoryReply reply) {
+        return DatabaseStep.act(() -> actor.answer(request.replyTo(), reply));
     }
 
     private void begin(Database.Try request, SealRequest seal) {

@@ -1,14 +1,14 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
-import io.spg99.storage.postgres.PostgresMajor;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.PostgresMajor;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
@@ -31,7 +31,7 @@ final class UpgradePoints {
     /** Returns the point at the end of the current timeline. No history is deleted until it is sealed. */
     static RestorePoint atEnd(Existing database, String name, Lsn end, Instant now) {
         DatabaseSpec spec = database.spec();
-        Source last = new Source(
+        LocatedMoment last = new LocatedMoment(
                 spec.databaseId(),
                 spec.name(),
                 StoredBase.of(database.made()),

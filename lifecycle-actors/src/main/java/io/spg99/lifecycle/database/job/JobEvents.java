@@ -4,8 +4,8 @@ import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.job.JobReport;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.view.StateChange;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
@@ -63,7 +63,7 @@ final class JobEvents {
             published.clear();
         }
         if (published.size() < MOST_IN_A_MINUTE && published.add(reason)) {
-            DatabaseChange change = new DatabaseChange(
+            StateChange change = new StateChange(
                     now, "job", spec.databaseId(), spec.tenant(), spec.name(), from, to, reason, Optional.empty());
             Outcome.attempt(() -> actor.services().catalog().announce(change));
         }

@@ -14,13 +14,13 @@ import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.StopCause;
+import io.spg99.lifecycle.database.handoff.Handoff;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
-import io.spg99.lifecycle.model.JobSetting;
+import io.spg99.lifecycle.setting.JobSetting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -143,7 +143,7 @@ public final class JobScheduler {
                 .toCompletableFuture();
         if (!listeners.isDone()) {
             ActorRef<Database.Command> self = actor.context().getSelf();
-            listeners.whenComplete((any, failure) -> self.tell(new InternalMessage.Elapsed(Timer.JOB_WAKE)));
+            listeners.whenComplete((any, failure) -> self.tell(new InternalMessage.Elapsed(DatabaseTimer.JOB_WAKE)));
         }
         if (hasJobs) {
             awaitsAnswer = false;
@@ -157,14 +157,14 @@ public final class JobScheduler {
         Outcome.attempt(() -> actor.services().catalog().hasJobs(List.of(actor.id())))
                 .thenAccept(has -> {
                     if (has) {
-                        self.tell(new InternalMessage.Elapsed(Timer.JOBS_ON));
+                        self.tell(new InternalMessage.Elapsed(DatabaseTimer.JOBS_ON));
                     }
                 });
     }
 
     /** After a stop, only the catalog's time wakes the database. So a job in seconds does not undo a request at once. */
     private void onStopping(StopCause cause) {
-        actor.timers().cancel(Timer.JOBS);
+        actor.timers().cancel(DatabaseTimer.JOBS);
         due = due.filter(any -> cause != StopCause.REQUESTED);
     }
 
@@ -176,7 +176,7 @@ public final class JobScheduler {
         }
         last = Optional.empty();
         awaitsAnswer = false;
-        actor.timers().cancel(Timer.JOBS);
+        actor.timers().cancel(DatabaseTimer.JOBS);
         wake.release();
         demand.onJobs(List.of());
     }
@@ -199,7 +199,7 @@ public final class JobScheduler {
             wake.onJobsStarted();
         }
         if (!awaitsAnswer) {
-            actor.timers().cancel(Timer.JOBS);
+            actor.timers().cancel(DatabaseTimer.JOBS);
             report.claimIn()
                     .filter(any -> on && database.lifecycle() != Lifecycle.STOPPING)
                     .ifPresent(this::claimIn);
@@ -209,7 +209,7 @@ public final class JobScheduler {
 
     private void claimIn(Duration delay) {
         if (delay.isPositive()) {
-            actor.timers().start(Timer.JOBS, delay.compareTo(LONGEST_WAIT) < 0 ? delay : LONGEST_WAIT);
+            actor.timers().start(DatabaseTimer.JOBS, delay.compareTo(LONGEST_WAIT) < 0 ? delay : LONGEST_WAIT);
         } else {
             markDue(actor.now());
         }
@@ -246,7 +246,7 @@ public final class JobScheduler {
             orders++;
             computes.tellWriter(
                     new GenerationCommand.RunJobs(orders, database.jobsOnSince().orElse(database.createdAt())));
-            actor.timers().start(Timer.JOBS, ANSWER_LIMIT);
+            actor.timers().start(DatabaseTimer.JOBS, ANSWER_LIMIT);
         }
         handoff.onJobs(busyJob());
         boolean keptAwake = demand.hasJobs();

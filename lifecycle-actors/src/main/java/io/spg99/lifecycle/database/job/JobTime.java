@@ -1,11 +1,11 @@
 package io.spg99.lifecycle.database.job;
 
+import io.spg99.base.thread.Delay;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.job.JobObstacle;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

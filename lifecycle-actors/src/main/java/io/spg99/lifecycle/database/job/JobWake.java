@@ -1,11 +1,11 @@
 package io.spg99.lifecycle.database.job;
 
-import io.spg99.compute.generation.StartQueue;
+import io.spg99.compute.server.StartQueue;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.SchedulerServices;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -32,28 +32,28 @@ final class JobWake {
         this.node = actor.services().scheduler();
     }
 
-    /** Joins the queue, and returns true if the wake may begin now. Otherwise {@link Timer#JOB_WAKE} follows. */
+    /** Joins the queue, and returns true if the wake may begin now. Otherwise {@link DatabaseTimer#JOB_WAKE} follows. */
     boolean begin(String tenant, Instant dueAt) {
         if (ticket.isEmpty()) {
             ActorRef<Database.Command> self = actor.context().getSelf();
-            ticket = Optional.of(
-                    node.wakes().join(tenant, dueAt, () -> self.tell(new InternalMessage.Elapsed(Timer.JOB_WAKE))));
+            ticket = Optional.of(node.wakes()
+                    .join(tenant, dueAt, () -> self.tell(new InternalMessage.Elapsed(DatabaseTimer.JOB_WAKE))));
         }
         if (begun || !ticket.orElseThrow().isAdmitted()) {
             return false;
         }
         if (node.clientsWait().getAsBoolean()) {
-            actor.timers().start(Timer.JOB_WAKE, YIELD);
+            actor.timers().start(DatabaseTimer.JOB_WAKE, YIELD);
             return false;
         }
         begun = true;
-        actor.timers().start(Timer.JOB_WAKE_HELD, HOLD_WHILE_STARTING);
+        actor.timers().start(DatabaseTimer.JOB_WAKE_HELD, HOLD_WHILE_STARTING);
         return true;
     }
 
     void onJobsStarted() {
         if (begun) {
-            actor.timers().start(Timer.JOB_WAKE_HELD, HOLD_WHILE_RUNNING);
+            actor.timers().start(DatabaseTimer.JOB_WAKE_HELD, HOLD_WHILE_RUNNING);
         }
     }
 

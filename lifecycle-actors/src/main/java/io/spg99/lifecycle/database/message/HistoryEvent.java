@@ -1,12 +1,12 @@
 package io.spg99.lifecycle.database.message;
 
 import io.spg99.lifecycle.metrics.RoutineCommits;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.PreflightFact;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.quorum.QuorumEvent;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -27,7 +27,7 @@ public sealed interface HistoryEvent {
 
     record CommitsChecked(Outcome<RoutineCommits.Answer> outcome) implements HistoryEvent {}
 
-    record Archived(Upload upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
+    record Archived(WalToArchive upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
 
     record SealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
 
@@ -47,5 +47,5 @@ public sealed interface HistoryEvent {
     record FormerDeleted(TimelineId timeline, Outcome<Done> outcome) implements HistoryEvent {}
 
     /** What other nodes have said about the move that makes this timeline. */
-    record MoveProbed(TimelineId timeline, Outcome<List<Fact>> outcome) implements HistoryEvent {}
+    record MoveProbed(TimelineId timeline, Outcome<List<PreflightFact>> outcome) implements HistoryEvent {}
 }

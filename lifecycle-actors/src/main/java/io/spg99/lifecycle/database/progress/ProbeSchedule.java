@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database.progress;
 
 import io.spg99.gateway.lease.LeaseCommand;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.util.HashMap;
 import java.util.Map;
 

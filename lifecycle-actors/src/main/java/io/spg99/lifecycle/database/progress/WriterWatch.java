@@ -9,8 +9,8 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Failover;
@@ -21,7 +21,7 @@ import java.util.Optional;
 
 /**
  * Watches that a ready writer can commit. {@link ProbeSchedule} says when the agent probes it. While a probe has not
- * passed, the agent and the Safekeepers are asked each second, and {@link Stall} judges their answers. The writer is
+ * passed, the agent and the Safekeepers are asked each second, and {@link WriterStall} judges their answers. The writer is
  * then replaced, or the cause is shown. None of this needs the journal, so it also works for the system database.
  */
 public final class WriterWatch {
@@ -45,7 +45,7 @@ public final class WriterWatch {
     private int watched;
 
     /** Present from the request for a probe until it has passed. */
-    private Optional<Stall> stall = Optional.empty();
+    private Optional<WriterStall> stall = Optional.empty();
 
     private int replacements;
     private Instant lastReplacement = Instant.EPOCH;
@@ -77,8 +77,8 @@ public final class WriterWatch {
             actor.problems().set(Cause.SAFEKEEPER_MISSING, Optional.empty());
             actor.problems().set(Cause.CHECKPOINTS_HANG, Optional.empty());
         }
-        if (!actor.timers().isActive(Timer.WATCH_WRITER) && isNeeded()) {
-            actor.timers().start(Timer.WATCH_WRITER, TICK);
+        if (!actor.timers().isActive(DatabaseTimer.WATCH_WRITER) && isNeeded()) {
+            actor.timers().start(DatabaseTimer.WATCH_WRITER, TICK);
         }
     }
 
@@ -109,7 +109,7 @@ public final class WriterWatch {
         if (actor.now().isAfter(lastReplacement.plus(REPEATED))) {
             replacements = 0;
         }
-        stall = Optional.of(new Stall(Math.clamp(replacements, 1, MOST_PATIENCE)));
+        stall = Optional.of(new WriterStall(Math.clamp(replacements, 1, MOST_PATIENCE)));
         computes.tellWriter(GenerationCommand.Probe.INSTANCE);
     }
 
@@ -152,10 +152,10 @@ public final class WriterWatch {
         }
     }
 
-    public Step.Go onSurveyed(Existing database, QuorumEvent.Surveyed survey) {
+    public DatabaseStep.Go onSurveyed(Existing database, QuorumEvent.Surveyed survey) {
         return survey.generation() == watched && stall.isPresent()
                 ? judge(database, stall.get().check(survey))
-                : Step.NOTHING;
+                : DatabaseStep.NOTHING;
     }
 
     private void onMissing(Existing database, QuorumEvent.Missing missing) {
@@ -170,15 +170,15 @@ public final class WriterWatch {
         }
     }
 
-    private Step.Go judge(Existing database, Stall.Verdict verdict) {
+    private DatabaseStep.Go judge(Existing database, WriterStall.Verdict verdict) {
         return switch (verdict) {
-            case Stall.Verdict.Wait waiting ->
-                Step.act(() -> {
+            case WriterStall.Verdict.Wait waiting ->
+                DatabaseStep.act(() -> {
                     if (quorum.setStall(waiting.cause())) {
                         projection.project(database);
                     }
                 });
-            case Stall.Verdict.Replace replace -> {
+            case WriterStall.Verdict.Replace replace -> {
                 endStall();
                 replacements++;
                 lastReplacement = actor.now();

@@ -8,8 +8,8 @@ import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
@@ -25,14 +25,14 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.DatabaseChange;
-import io.spg99.lifecycle.preflight.Action;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.lifecycle.preflight.PreflightFact;
+import io.spg99.lifecycle.view.StateChange;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,9 +85,9 @@ public final class Creation {
         resume(database);
     }
 
-    public Step.Go onCreateAgain(Existing database, ActorRef<DatabaseReply> replyTo) {
+    public DatabaseStep.Go onCreateAgain(Existing database, ActorRef<DatabaseReply> replyTo) {
         return switch (database.lifecycle()) {
-            case CREATING -> Step.act(() -> addCaller(replyTo));
+            case CREATING -> DatabaseStep.act(() -> addCaller(replyTo));
             case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
                 actor.reply(replyTo, status.accepted(database));
@@ -155,7 +155,8 @@ public final class Creation {
     }
 
     /** @param abandon deletes a branch that can never be created, for the given reason */
-    public Step.Go onAnswered(Existing database, Outcome<?> outcome, Function<String, Step.Go> abandon) {
+    public DatabaseStep.Go onAnswered(
+            Existing database, Outcome<?> outcome, Function<String, DatabaseStep.Go> abandon) {
         Instant now = actor.now();
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof Base base) {
             int recovery = actor.services().recovery();
@@ -163,7 +164,7 @@ public final class Creation {
             TimelineBegun begun = new TimelineBegun(
                     id, recovery, Optional.empty(), Optional.empty(), Measures.NONE, now, Optional.empty());
             // On a platform that was never recovered, the base says all about the timeline.
-            return new Step.Go(
+            return new DatabaseStep.Go(
                     "base image ready",
                     recovery == 0 ? List.of(BaseMade.of(base, now)) : List.of(begun, BaseMade.of(base, now)),
                     this::onBaseMade);
@@ -172,37 +173,37 @@ public final class Creation {
             return onSealed(database, made);
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof LoginsPublished) {
-            return Step.act(() -> quorum.create(database.made()));
+            return DatabaseStep.act(() -> quorum.create(database.made()));
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof SealResult.Refused refused) {
-            String reason = DatabaseChange.BRANCH_FAILED + refused.reason();
+            String reason = StateChange.BRANCH_FAILED + refused.reason();
             answerCallers(new DatabaseReply.Conflict(reason));
             status.operations().markFailed(database.spec().databaseId());
             return abandon.apply(reason);
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Created) {
             String reason = database.timelines().replacedAt().isPresent() ? "timeline restored" : "timeline created";
-            return Step.go(reason, this::onCreated, new TimelineCreated(now));
+            return DatabaseStep.go(reason, this::onCreated, new TimelineCreated(now));
         }
-        return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
+        return DatabaseStep.act(() -> requests.retry("creation", Outcome.why(outcome)));
     }
 
     /** @param abandon as for {@link #onAnswered} */
-    public Step.Go cancelBranch(Existing database, Function<String, Step.Go> abandon) {
+    public DatabaseStep.Go cancelBranch(Existing database, Function<String, DatabaseStep.Go> abandon) {
         String reason = "the branch was cancelled";
         status.operations().markCancelled(database.spec().databaseId());
-        Step.Go removal = abandon.apply(reason);
-        return new Step.Go(reason, removal.events(), state -> {
+        DatabaseStep.Go removal = abandon.apply(reason);
+        return new DatabaseStep.Go(reason, removal.events(), state -> {
             answerCallers(new DatabaseReply.Conflict(reason));
             removal.then().accept(state);
         });
     }
 
-    private Step.Go onSealed(Existing database, SealResult.Made made) {
+    private DatabaseStep.Go onSealed(Existing database, SealResult.Made made) {
         Sealed sealed = made.sealed();
         status.operations()
-                .setLosses(
-                        Preflight.check(Action.BRANCH, Fact.ofEffects(sealed)).losses());
+                .setLosses(Preflight.check(HistoryAction.BRANCH, PreflightFact.ofEffects(sealed))
+                        .losses());
         Instant now = actor.now();
         Optional<Instant> at =
                 database.spec().from().flatMap(from -> from.source().at()).or(sealed::lastCommitAt);
@@ -210,7 +211,7 @@ public final class Creation {
                 SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), sealed.sharedBytes()));
         Lsn cut =
                 database.spec().from().map(from -> from.source().lsnOf(sealed)).orElse(sealed.cut());
-        return Step.go(
+        return DatabaseStep.go(
                 "branched at " + cut,
                 this::onBaseMade,
                 new TimelineBegun(

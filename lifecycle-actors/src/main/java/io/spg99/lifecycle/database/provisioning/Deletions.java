@@ -11,7 +11,7 @@ import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseHidden;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseUndeleted;
@@ -22,11 +22,11 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Deletion;
-import io.spg99.lifecycle.model.JobSetting;
-import io.spg99.lifecycle.model.OutgoingConnections;
-import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.setting.JobSetting;
+import io.spg99.lifecycle.setting.OutgoingConnections;
+import io.spg99.lifecycle.setting.Protection;
 import io.spg99.settings.Plural;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,16 +52,17 @@ public record Deletions(
     public static final String BEING_DELETED = "the database is being deleted";
 
     /** Deletes a running database only if it has no connections, or if the caller forces it. */
-    public Step.Go onDelete(Existing database, Database.Delete request) {
+    public DatabaseStep.Go onDelete(Existing database, Database.Delete request) {
         return answerIfDecided(database, request.purge(), request.replyTo())
                 .or(() -> refusalAfterUndelete(database, request))
                 .or(() -> refusalForSubscriptions(database, request))
                 .orElseGet(() -> request.force() || database.lifecycle() != Lifecycle.READY
                         ? delete(database, request)
-                        : Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(request, activity))));
+                        : DatabaseStep.act(
+                                () -> pools.inspectActivity(activity -> new DeleteInspected(request, activity))));
     }
 
-    private Optional<Step.Go> refusalAfterUndelete(Existing database, Database.Delete request) {
+    private Optional<DatabaseStep.Go> refusalAfterUndelete(Existing database, Database.Delete request) {
         return database.deletion()
                 .flatMap(Deletion::undoneAt)
                 .filter(undone -> request.sentAt().filter(undone::isAfter).isPresent())
@@ -71,7 +72,7 @@ public record Deletions(
     }
 
     /** As in PostgreSQL, the FORCE of {@code DROP DATABASE} only ends sessions. */
-    private Optional<Step.Go> refusalForSubscriptions(Existing database, Database.Delete request) {
+    private Optional<DatabaseStep.Go> refusalForSubscriptions(Existing database, Database.Delete request) {
         if (database.isHidden() || (request.force() && !request.dropped())) {
             return Optional.empty();
         }
@@ -83,7 +84,7 @@ public record Deletions(
                                 + " and fill that disk: run DROP SUBSCRIPTION first, or delete with force=true")));
     }
 
-    public Step.Go onInspected(Existing database, DeleteInspected inspected) {
+    public DatabaseStep.Go onInspected(Existing database, DeleteInspected inspected) {
         Database.Delete request = inspected.request();
         return answerIfDecided(database, request.purge(), request.replyTo())
                 .or(() ->
@@ -92,7 +93,8 @@ public record Deletions(
     }
 
     /** Every step of a request asks this again, because other requests can come between the steps. */
-    private Optional<Step.Go> answerIfDecided(Existing database, boolean purge, ActorRef<DatabaseReply> replyTo) {
+    private Optional<DatabaseStep.Go> answerIfDecided(
+            Existing database, boolean purge, ActorRef<DatabaseReply> replyTo) {
         DatabaseSpec spec = database.spec();
         if (database.lifecycle() == Lifecycle.DELETING || (database.isHidden() && !purge)) {
             return Optional.of(actor.reply(replyTo, status.accepted(database)));
@@ -120,13 +122,13 @@ public record Deletions(
     }
 
     /** Deletes a database that has expired, or purges one whose period is over. */
-    public Step.Go onDue(Existing database) {
+    public DatabaseStep.Go onDue(Existing database) {
         return database.isHidden()
                 ? removal.begin("it can no longer be undeleted")
                 : delete(database, false, Optional.empty());
     }
 
-    private Step.Go delete(Existing database, Database.Delete request) {
+    private DatabaseStep.Go delete(Existing database, Database.Delete request) {
         Optional<ActorRef<DatabaseReply>> replyTo = Optional.of(request.replyTo());
         return request.purge()
                 ? answered(removal.begin(reason(replyTo)), replyTo)
@@ -138,7 +140,7 @@ public record Deletions(
     }
 
     /** @param replyTo empty if the database has expired */
-    private Step.Go delete(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
+    private DatabaseStep.Go delete(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
         return answered(
                 policy().periodOf(database).isPositive()
                         ? hide(database, period(dropped, replyTo), reason(replyTo))
@@ -146,12 +148,12 @@ public record Deletions(
                 replyTo);
     }
 
-    private Step.Go hide(Existing database, Duration period, String reason) {
+    private DatabaseStep.Go hide(Existing database, Duration period, String reason) {
         Instant now = actor.now().truncatedTo(ChronoUnit.MILLIS);
-        Step.Go stop = stopping.killForDeletion(database);
+        DatabaseStep.Go stop = stopping.killForDeletion(database);
         List<DatabaseEvent> events = new ArrayList<>(stop.events());
         events.add(new DatabaseHidden(now.plus(period), now));
-        return new Step.Go(reason, events, state -> {
+        return new DatabaseStep.Go(reason, events, state -> {
             demand.clearDeferredWake();
             pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
             pools.refuseDuringDeletion();
@@ -167,7 +169,7 @@ public record Deletions(
         pools.tell(new PoolsCommand.FromGateway(command));
     }
 
-    public Step.Go onUndelete(Existing database, Database.Undelete request) {
+    public DatabaseStep.Go onUndelete(Existing database, Database.Undelete request) {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return actor.reply(
                     request.replyTo(),
@@ -199,10 +201,11 @@ public record Deletions(
             events.add(new TunablesChanged(settings, now));
         }
         return status.acceptAfter(
-                new Step.Go("undeleted", events, state -> pools.tell(PoolsCommand.Admit.INSTANCE)), request.replyTo());
+                new DatabaseStep.Go("undeleted", events, state -> pools.tell(PoolsCommand.Admit.INSTANCE)),
+                request.replyTo());
     }
 
-    private Step.Go answered(Step.Go step, Optional<ActorRef<DatabaseReply>> replyTo) {
+    private DatabaseStep.Go answered(DatabaseStep.Go step, Optional<ActorRef<DatabaseReply>> replyTo) {
         return replyTo.map(caller -> status.acceptAfter(step, caller)).orElse(step);
     }
 

@@ -11,19 +11,19 @@ import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
+import io.spg99.lifecycle.database.handoff.Handoff;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Boot;
+import io.spg99.postgres.wal.SafekeeperGroup;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.wal.SafekeeperGroup;
-import io.spg99.storage.wal.TimelineId;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -96,14 +96,14 @@ public final class Removal {
     }
 
     /** A database that is being deleted leaves its group without a move. */
-    public Step.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
+    public DatabaseStep.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
         groupLost |= change.move().lost()
                 && change.move().from().equals(database.spec().timeline().group());
         return actor.reply(change.replyTo(), status.accepted(database));
     }
 
-    public Step.Go begin(String reason) {
-        return Step.go(
+    public DatabaseStep.Go begin(String reason) {
+        return DatabaseStep.go(
                 reason,
                 state -> {
                     cancelOtherWork();
@@ -123,7 +123,12 @@ public final class Removal {
         demand.clearDeferredWake();
         requests.clearFailures();
         requests.abandon();
-        List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
+        List.of(
+                        DatabaseTimer.RETRY,
+                        DatabaseTimer.BOOT_DEADLINE,
+                        DatabaseTimer.STOP_DEADLINE,
+                        DatabaseTimer.ERROR_PAUSE,
+                        DatabaseTimer.PASSIVATE)
                 .forEach(actor.timers()::cancel);
         handoff.cancel();
         creation.answerCallers(new DatabaseReply.Conflict("the database is being deleted"));

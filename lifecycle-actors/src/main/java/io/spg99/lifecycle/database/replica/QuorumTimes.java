@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.database.replica;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.database.replica;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

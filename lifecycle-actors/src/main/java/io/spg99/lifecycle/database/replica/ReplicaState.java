@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.database.replica;
 
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.replica.Replica;
 import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.replica.ReplicaHost;
+import io.spg99.compute.spec.GenerationSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,10 +1,11 @@
 package io.spg99.lifecycle.database.replica;
 
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.Recovery;
+import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.replica.Replica;
 import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.replica.ReplicaHost;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.lifecycle.database.DatabaseCatalog;
@@ -14,12 +15,11 @@ import io.spg99.lifecycle.database.ReplicaServices;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.wal.Lsn;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

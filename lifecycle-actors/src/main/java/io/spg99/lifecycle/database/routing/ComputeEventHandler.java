@@ -9,13 +9,13 @@ import io.spg99.lifecycle.database.capacity.RoomWait;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.handoff.CandidatePromotion;
+import io.spg99.lifecycle.database.handoff.Handoff;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
-import io.spg99.lifecycle.database.scaling.Handoff;
-import io.spg99.lifecycle.database.scaling.Promotion;
 import io.spg99.lifecycle.database.slot.SlotsChild;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.usage.ClientDemand;
@@ -39,7 +39,7 @@ public record ComputeEventHandler(
         QuorumChild quorum,
         StatementMonitor statements,
         Handoff handoff,
-        Promotion promotion,
+        CandidatePromotion promotion,
         Autoscaling autoscaling,
         Boot boot,
         Stopping stopping,
@@ -53,16 +53,16 @@ public record ComputeEventHandler(
         RoomWait roomWait,
         FullNode fullNode) {
 
-    public Step.Go onEvent(Existing database, GenerationEvent event) {
+    public DatabaseStep.Go onEvent(Existing database, GenerationEvent event) {
         // Log lines and statement statistics are kept even if their generation is no longer a child.
         if (event instanceof GenerationEvent.Logged logged) {
-            return Step.act(() -> {
+            return DatabaseStep.act(() -> {
                 actor.services().catalog().logged(actor.id(), logged.lines());
                 autoscaling.onLogged(logged);
             });
         }
         if (event instanceof GenerationEvent.Executed executed) {
-            return Step.act(() -> statements.save(executed.statements()));
+            return DatabaseStep.act(() -> statements.save(executed.statements()));
         }
         if (event instanceof GenerationEvent.Configured configured) {
             slots.onConfigured(database, configured.version());
@@ -73,59 +73,60 @@ public record ComputeEventHandler(
         if (!computes.isWriter(event.generation())) {
             return actor.ignoreStale(event);
         }
-        return boot.isEarly(event) ? Step.NOTHING : onWriterEvent(database, event);
+        return boot.isEarly(event) ? DatabaseStep.NOTHING : onWriterEvent(database, event);
     }
 
     /** A compute whose actor has terminated counts as ended. */
-    public Step.Go onTerminated(Existing database, int generation) {
+    public DatabaseStep.Go onTerminated(Existing database, int generation) {
         if (computes.isCandidate(generation)) {
             return onCandidateEnded(database, "the compute's actor stopped unexpectedly");
         }
         if (!computes.isWriter(generation)) {
-            return Step.NOTHING; // This is the usual case: it has reported Ended before.
+            return DatabaseStep.NOTHING; // This is the usual case: it has reported Ended before.
         }
         return onWriterEnded(
                 database, new GenerationEvent.Ended(generation, false, "the compute's actor stopped unexpectedly"));
     }
 
-    private Step.Go onWriterEvent(Existing database, GenerationEvent event) {
+    private DatabaseStep.Go onWriterEvent(Existing database, GenerationEvent event) {
         return switch (event) {
-            case GenerationEvent.InLine queued -> Step.act(boot::onInLine);
-            case GenerationEvent.AwaitsRoom waits -> Step.act(() -> roomWait.onAwaitsRoom(database, waits));
-            case GenerationEvent.SleepWanted wanted -> Step.act(fullNode::onSleepWanted);
-            case GenerationEvent.MoveWanted wanted -> Step.act(() -> fullNode.onMoveWanted(database, wanted));
+            case GenerationEvent.InLine queued -> DatabaseStep.act(boot::onInLine);
+            case GenerationEvent.AwaitsRoom waits -> DatabaseStep.act(() -> roomWait.onAwaitsRoom(database, waits));
+            case GenerationEvent.SleepWanted wanted -> DatabaseStep.act(fullNode::onSleepWanted);
+            case GenerationEvent.MoveWanted wanted -> DatabaseStep.act(() -> fullNode.onMoveWanted(database, wanted));
             case GenerationEvent.Accepting accepting -> boot.onAccepting(database, accepting);
             case GenerationEvent.Configured configured -> boot.onConfigured(database, configured);
             case GenerationEvent.HandOverPrepared ready ->
                 failover.resolve(database, handoff.onHandOverPrepared(database, ready));
             case GenerationEvent.HandedOver over -> failover.resolve(database, handoff.onWriterEnded(database));
             case GenerationEvent.Load load -> onLoad(database, load);
-            case GenerationEvent.Busy busy -> Step.act(() -> stopping.onWriterBusy(database));
+            case GenerationEvent.Busy busy -> DatabaseStep.act(() -> stopping.onWriterBusy(database));
             case GenerationEvent.Maintained maintained -> stopping.onMaintained(database);
-            case GenerationEvent.Figures figures -> Step.act(() -> meter.figures(figures));
-            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.writerRef()));
+            case GenerationEvent.Figures figures -> DatabaseStep.act(() -> meter.figures(figures));
+            case GenerationEvent.Logins logins ->
+                DatabaseStep.act(() -> saveLogins(database, logins, computes.writerRef()));
             case GenerationEvent.Slots reported -> onSlots(database, reported);
-            case GenerationEvent.Running running -> Step.act(() -> statements.onRunning(running));
+            case GenerationEvent.Running running -> DatabaseStep.act(() -> statements.onRunning(running));
             case GenerationEvent.Ended ended -> onWriterEnded(database, ended);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
-            case GenerationEvent.Probed probed -> Step.NOTHING;
+            case GenerationEvent.Probed probed -> DatabaseStep.NOTHING;
             case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
             case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);
             case GenerationEvent.Jobs jobs -> actor.ignoreStale(jobs);
         };
     }
 
-    private Step.Go onSlots(Existing database, GenerationEvent.Slots reported) {
-        return slots.onReport(database, reported.report()) ? projection.onMeasured(database) : Step.NOTHING;
+    private DatabaseStep.Go onSlots(Existing database, GenerationEvent.Slots reported) {
+        return slots.onReport(database, reported.report()) ? projection.onMeasured(database) : DatabaseStep.NOTHING;
     }
 
     /** Maintenance uses all the CPU that it gets, which is no reason to scale an idle database up. */
-    private Step.Go onLoad(Existing database, GenerationEvent.Load load) {
+    private DatabaseStep.Go onLoad(Existing database, GenerationEvent.Load load) {
         demand.onWriterReported(database);
         fullNode.reportUse(database);
         return maintenance.isRunning(database)
-                ? Step.act(() -> autoscaling.meterLoad(database, load))
+                ? DatabaseStep.act(() -> autoscaling.meterLoad(database, load))
                 : autoscaling.onLoad(database, load);
     }
 
@@ -159,26 +160,26 @@ public record ComputeEventHandler(
                 : CompletableFuture.completedStage(Done.getInstance());
     }
 
-    private Step.Go onWriterEnded(Existing database, GenerationEvent.Ended ended) {
+    private DatabaseStep.Go onWriterEnded(Existing database, GenerationEvent.Ended ended) {
         computes.onWriterEnded();
         statements.onWriterEnded();
-        actor.timers().cancel(Timer.STOP_DEADLINE);
-        actor.timers().cancel(Timer.KILL_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.STOP_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.KILL_DEADLINE);
         quorum.tell(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
             case BOOTING -> roomWait.onEnded(database).orElseGet(() -> failover.onEndedWhileBooting(database, ended));
             case READY -> failover.onEndedWhileReady(database, ended);
             case STOPPING ->
-                Step.go(
+                DatabaseStep.go(
                         "the writer has stopped",
                         state -> stopping.onStopped(),
                         stopping.generationEnded(database, true, ended.reason()));
-            case DELETING -> Step.act(() -> removal.resume(database));
+            case DELETING -> DatabaseStep.act(() -> removal.resume(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> actor.ignoreStale(ended);
         };
     }
 
-    private Step.Go onCandidateEvent(Existing database, GenerationEvent event) {
+    private DatabaseStep.Go onCandidateEvent(Existing database, GenerationEvent event) {
         return switch (event) {
             case GenerationEvent.Followed followed ->
                 failover.resolve(database, handoff.onFollowed(database, followed));
@@ -201,7 +202,8 @@ public record ComputeEventHandler(
             case GenerationEvent.Jobs jobs -> actor.ignoreStale(jobs);
             case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
             // A candidate sends logins only after it has taken over.
-            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.candidateRef()));
+            case GenerationEvent.Logins logins ->
+                DatabaseStep.act(() -> saveLogins(database, logins, computes.candidateRef()));
             case GenerationEvent.Slots reported -> onSlots(database, reported);
             case GenerationEvent.Running running -> actor.ignoreStale(running);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
@@ -209,7 +211,7 @@ public record ComputeEventHandler(
         };
     }
 
-    private Step.Go onCandidateEnded(Existing database, String reason) {
+    private DatabaseStep.Go onCandidateEnded(Existing database, String reason) {
         computes.onCandidateEnded();
         return failover.resolve(database, handoff.onCandidateEnded(database, reason));
     }

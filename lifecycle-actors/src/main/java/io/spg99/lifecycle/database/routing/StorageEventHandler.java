@@ -5,14 +5,14 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.handoff.CandidatePromotion;
+import io.spg99.lifecycle.database.handoff.Handoff;
 import io.spg99.lifecycle.database.history.Archiving;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Removal;
-import io.spg99.lifecycle.database.scaling.Handoff;
-import io.spg99.lifecycle.database.scaling.Promotion;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.writer.Boot;
@@ -34,7 +34,7 @@ public record StorageEventHandler(
         QuorumChild quorum,
         StorageProgress storage,
         Handoff handoff,
-        Promotion promotion,
+        CandidatePromotion promotion,
         CatalogProjection projection,
         Boot boot,
         Stopping stopping,
@@ -43,39 +43,39 @@ public record StorageEventHandler(
         Removal removal,
         Archiving archiving) {
 
-    public Step.Go onQuorum(Existing database, QuorumEvent event) {
+    public DatabaseStep.Go onQuorum(Existing database, QuorumEvent event) {
         return switch (event) {
             case QuorumEvent.Chosen chosen -> boot.onChosen(chosen);
             case QuorumEvent.Unfollowable unfollowable -> onUnfollowable(database, unfollowable);
             case QuorumEvent.Waiting waiting -> onWaiting(database, waiting);
             case QuorumEvent.Advanced advanced -> onAdvanced(database, advanced);
-            case QuorumEvent.Missing missing -> Step.NOTHING;
-            case QuorumEvent.Surveyed surveyed -> Step.NOTHING;
+            case QuorumEvent.Missing missing -> DatabaseStep.NOTHING;
+            case QuorumEvent.Surveyed surveyed -> DatabaseStep.NOTHING;
         };
     }
 
-    public Step.Go onPageserver(Existing database, PageserverReply reply) {
+    public DatabaseStep.Go onPageserver(Existing database, PageserverReply reply) {
         if (!reply.timeline().equals(database.spec().timeline())) {
             return actor.ignoreStale(reply);
         }
         return switch (reply) {
             case PageserverReply.Snapshot snapshot -> onSnapshot(database, snapshot);
-            case PageserverReply.Progress progress -> Step.act(() -> storage.onProgress(database, progress));
+            case PageserverReply.Progress progress -> DatabaseStep.act(() -> storage.onProgress(database, progress));
             case PageserverReply.Forgotten forgotten -> actor.ignoreStale(forgotten);
         };
     }
 
     /** While a writer waits for the next snapshot, the Pageserver repeats its newest one each second. */
-    private Step.Go onSnapshot(Existing database, PageserverReply.Snapshot snapshot) {
+    private DatabaseStep.Go onSnapshot(Existing database, PageserverReply.Snapshot snapshot) {
         Measures before = storage.known(database);
         storage.onSnapshot(snapshot);
         boolean repeated = database.lifecycle() == Lifecycle.READY
                 && before.equals(storage.known(database))
                 && before.snapshotEnd().equals(database.measures().snapshotEnd());
-        return repeated ? Step.NOTHING : projection.onMeasured(database);
+        return repeated ? DatabaseStep.NOTHING : projection.onMeasured(database);
     }
 
-    private Step.Go onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
+    private DatabaseStep.Go onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
         if (database.lifecycle() == Lifecycle.DELETING
                 || advanced.generation() < database.timelines().firstGeneration()) {
             return actor.ignoreStale(advanced);
@@ -88,45 +88,48 @@ public record StorageEventHandler(
             boot.prepareAhead(database, advanced);
         }
         storage.tellPageserverIfWorthwhile(database, advanced);
-        return advanced.over() || hasNewNote ? projection.onMeasured(database) : Step.NOTHING;
+        return advanced.over() || hasNewNote ? projection.onMeasured(database) : DatabaseStep.NOTHING;
     }
 
-    private Step.Go onWaiting(Existing database, QuorumEvent.Waiting waiting) {
+    private DatabaseStep.Go onWaiting(Existing database, QuorumEvent.Waiting waiting) {
         quorum.onWaiting(waiting);
-        return Step.act(() -> projection.project(database));
+        return DatabaseStep.act(() -> projection.project(database));
     }
 
     /** Kills a writer whose commits would wait for ever. The next generation has every commit that it acknowledged. */
-    private Step.Go onUnfollowable(Existing database, QuorumEvent.Unfollowable unfollowable) {
+    private DatabaseStep.Go onUnfollowable(Existing database, QuorumEvent.Unfollowable unfollowable) {
         if (boot.loseAhead(unfollowable.generation())) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         if (unfollowable.generation() != database.generation()) {
             return actor.ignoreStale(unfollowable);
         }
         return switch (database.lifecycle()) {
             case BOOTING ->
-                boot.isStarting() ? Step.act(() -> boot.kill(unfollowable.reason())) : actor.ignoreStale(unfollowable);
-            case READY -> Step.act(() -> computes.killReadyWriter(unfollowable.reason()));
+                boot.isStarting()
+                        ? DatabaseStep.act(() -> boot.kill(unfollowable.reason()))
+                        : actor.ignoreStale(unfollowable);
+            case READY -> DatabaseStep.act(() -> computes.killReadyWriter(unfollowable.reason()));
             case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> actor.ignoreStale(unfollowable);
         };
     }
 
     // ---- the death of the quorum's actor ------------------------------------------------------------------------
 
-    public Step.Go onQuorumTerminated(Existing database, ActorRef<QuorumCommand> dead) {
+    public DatabaseStep.Go onQuorumTerminated(Existing database, ActorRef<QuorumCommand> dead) {
         if (!quorum.onTerminated(dead)) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         boot.onQuorumLost();
         if (boot.needsQuorum()) {
-            return Step.act(() -> boot.kill("the actor of the WAL quorum failed during the start"));
+            return DatabaseStep.act(() -> boot.kill("the actor of the WAL quorum failed during the start"));
         }
         if (database.scaleState().promotes()) {
             return failover.resolve(
-                    database, new Step.Lost("the actor of the WAL quorum failed while the candidate took over"));
+                    database,
+                    new DatabaseStep.Lost("the actor of the WAL quorum failed while the candidate took over"));
         }
-        return Step.NOTHING;
+        return DatabaseStep.NOTHING;
     }
 
     /** Sends a new quorum actor the request that the dead one was working on. */
@@ -149,11 +152,11 @@ public record StorageEventHandler(
     }
 
     /** A new quorum actor that knows nothing of this generation cannot follow it. The writer is then replaced. */
-    public Step.Go onFollowedAgain(Outcome<?> outcome) {
+    public DatabaseStep.Go onFollowedAgain(Outcome<?> outcome) {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
             return actor.ignoreStale(outcome);
         }
-        return Step.act(() -> computes.killReadyWriter(
+        return DatabaseStep.act(() -> computes.killReadyWriter(
                 "the actor of the WAL quorum failed, and its replacement cannot follow the writer: "
                         + Outcome.why(outcome)));
     }

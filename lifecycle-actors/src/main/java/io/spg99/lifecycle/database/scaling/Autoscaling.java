@@ -3,15 +3,16 @@ package io.spg99.lifecycle.database.scaling;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.autoscale.Autoscaler;
-import io.spg99.lifecycle.autoscale.Capacity;
+import io.spg99.lifecycle.autoscale.ProfileCapacity;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.Proceed;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
+import io.spg99.lifecycle.database.handoff.Handoff;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.model.Profile;
@@ -57,14 +58,14 @@ public final class Autoscaling {
     }
 
     /** Records the load. The autoscaler decides at every report, except during a handoff that has room to proceed. */
-    public Step.Go onLoad(Existing database, GenerationEvent.Load load) {
+    public DatabaseStep.Go onLoad(Existing database, GenerationEvent.Load load) {
         meterLoad(database, load);
         loadWatch
                 .add(load, waitingClients, actor.now())
                 .ifPresent(sample -> actor.log().debug("load: generation={} {}", load.generation(), sample));
         boolean steady = database.scaleState() == ScaleState.STEADY;
         if (database.lifecycle() != Lifecycle.READY || !(steady || handoff.lacksRoom())) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         Autoscaler.Decision decision = Autoscaler.decide(
                 actor.services().autoscaler(),
@@ -80,7 +81,7 @@ public final class Autoscaling {
                 .filter(profile -> steady || profile.compareTo(database.chosenProfile()) < 0)
                 .flatMap(profile -> largestPossible(database, profile))
                 .map(profile -> choose(profile, decision.explanation()))
-                .orElse(Step.NOTHING);
+                .orElse(DatabaseStep.NOTHING);
     }
 
     /** Returns empty if no node can hold a larger server than the database has. */
@@ -92,9 +93,9 @@ public final class Autoscaling {
     }
 
     /** Persists the profile of the next writer. A handoff then replaces a writer that has another one. */
-    private Step.Go choose(Profile profile, String reason) {
+    private DatabaseStep.Go choose(Profile profile, String reason) {
         handoff.clearFailures();
-        return Step.go(
+        return DatabaseStep.go(
                 profile + " chosen: " + reason,
                 state -> actor.tellSelf(Proceed.INSTANCE),
                 new ProfileChosen(profile, reason, actor.now()));
@@ -130,8 +131,8 @@ public final class Autoscaling {
                         > profiles.apply(database.chosenProfile()).cacheLimitMb();
     }
 
-    private Capacity capacity(Profile profile) {
+    private ProfileCapacity capacity(Profile profile) {
         var limits = actor.services().profiles().apply(profile);
-        return new Capacity(limits.cpus(), limits.memoryMb() - limits.sharedBuffersMb());
+        return new ProfileCapacity(limits.cpus(), limits.memoryMb() - limits.sharedBuffersMb());
     }
 }

@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.database.scaling;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.autoscale.LoadSample;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -1,7 +1,4 @@
-/**
- * Replaces a running writer by a handoff, to change its profile or to move it to another node. The autoscaler's choices
- * and a node's requests to move arrive here.
- */
+/** Watches the load of a writer, and chooses its next profile. */
 @NullMarked
 package io.spg99.lifecycle.database.scaling;
 

@@ -4,7 +4,7 @@ import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.model.SlotView;
+import io.spg99.lifecycle.view.SlotView;
 import java.util.List;
 import java.util.Optional;
 

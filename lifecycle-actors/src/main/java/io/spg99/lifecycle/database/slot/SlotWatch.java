@@ -2,8 +2,8 @@ package io.spg99.lifecycle.database.slot;
 
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseServices;
-import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.view.StateChange;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,7 +32,7 @@ record SlotWatch(
 
     record Reported(SlotReport report) implements Command {}
 
-    private record Announced(DatabaseChange change, boolean stored) implements Command {}
+    private record Announced(StateChange change, boolean stored) implements Command {}
 
     private static final String OK = "ok";
     private static final String AT_RISK = "at_risk";
@@ -81,7 +81,7 @@ record SlotWatch(
 
     private void announce(String from, String to, String reason) {
         context.getLog().info("database={}/{} slot {} -> {}, {}", spec.tenant(), spec.name(), from, to, reason);
-        DatabaseChange change = new DatabaseChange(
+        StateChange change = new StateChange(
                 services.clock().instant(),
                 "slot",
                 spec.databaseId(),

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database.slot;
 
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.slot.SlotReport;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.timeline.StorageProgress;

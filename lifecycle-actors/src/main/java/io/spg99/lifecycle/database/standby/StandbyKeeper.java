@@ -2,8 +2,8 @@ package io.spg99.lifecycle.database.standby;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.Profile;
-import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.compute.spec.ServerProfile;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HandoffTimings;
@@ -11,24 +11,24 @@ import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.MoveKind;
 import io.spg99.lifecycle.database.ScaleState;
-import io.spg99.lifecycle.database.StandbyMetrics;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.handoff.Takeover;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Takeover;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
-import io.spg99.lifecycle.model.StandbyView;
+import io.spg99.lifecycle.metrics.StandbyMetrics;
+import io.spg99.lifecycle.view.StandbyView;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.quorum.QuorumEvent;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -164,7 +164,7 @@ public final class StandbyKeeper {
             start = Start.PAUSING;
             actor.timers()
                     .start(
-                            Timer.STANDBY,
+                            DatabaseTimer.STANDBY,
                             failures == 0 ? FIRST_PAUSE : timings().retry(failures));
         }
         running.ifPresent(
@@ -226,8 +226,8 @@ public final class StandbyKeeper {
 
     // ---- the start -----------------------------------------------------------------------------------------------
 
-    public Step.Go onTimer(Existing database) {
-        return Step.act(() -> {
+    public DatabaseStep.Go onTimer(Existing database) {
+        return DatabaseStep.act(() -> {
             if (running.isPresent()) {
                 check(database, running.get());
             } else if (start == Start.PAUSING && canStart(database)) {
@@ -260,21 +260,21 @@ public final class StandbyKeeper {
     public void onProjected(Outcome<?> outcome) {
         if (start == Start.AWAITS_CATALOG && outcome instanceof Outcome.Ok) {
             start = Start.DUE;
-            actor.tellSelf(new InternalMessage.Elapsed(Timer.STANDBY_START));
+            actor.tellSelf(new InternalMessage.Elapsed(DatabaseTimer.STANDBY_START));
         }
     }
 
-    public Step.Go onStartDue(Existing database) {
+    public DatabaseStep.Go onStartDue(Existing database) {
         if (start != Start.DUE) {
-            return actor.ignoreStale(Timer.STANDBY_START);
+            return actor.ignoreStale(DatabaseTimer.STANDBY_START);
         }
         start = Start.NONE;
         if (!canStart(database)) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         int generation = database.nextGeneration();
         QuorumEvent.Advanced wal = storage.walOfWriter(database).orElseThrow();
-        return Step.go(
+        return DatabaseStep.go(
                 "a standby starts",
                 state -> spawn(state, generation, wal),
                 new DatabaseEvent.StandbyStarted(generation, actor.now()));
@@ -289,7 +289,7 @@ public final class StandbyKeeper {
         shareWorkingSet();
         computes.spawnStandby(database, generation, failures);
         computes.tellCandidate(new GenerationCommand.Recover(new Recovery(wal.history(), wal.end(), wal.sources())));
-        actor.timers().start(Timer.STANDBY, CHECK_INTERVAL);
+        actor.timers().start(DatabaseTimer.STANDBY, CHECK_INTERVAL);
     }
 
     private void shareWorkingSet() {
@@ -321,11 +321,11 @@ public final class StandbyKeeper {
     }
 
     /** The generation must be the one that this class {@link #keeps}. */
-    public Step.Go onEvent(Existing database, GenerationEvent event) {
+    public DatabaseStep.Go onEvent(Existing database, GenerationEvent event) {
         StandbyProgress standby = running.orElseThrow();
         return switch (event) {
-            case GenerationEvent.Followed followed -> Step.act(() -> onFollowed(database, standby, followed));
-            case GenerationEvent.AwaitsRoom waits -> Step.act(() -> standby.onAwaitsRoom(waits.reason()));
+            case GenerationEvent.Followed followed -> DatabaseStep.act(() -> onFollowed(database, standby, followed));
+            case GenerationEvent.AwaitsRoom waits -> DatabaseStep.act(() -> standby.onAwaitsRoom(waits.reason()));
             case GenerationEvent.Ended ended -> onEnded(ended.reason());
             // It serves nobody, so even its log is of no use to the tenant.
             default -> actor.ignoreStale(event);
@@ -340,8 +340,8 @@ public final class StandbyKeeper {
         }
     }
 
-    public Step.Go onEnded(String reason) {
-        return Step.act(() -> {
+    public DatabaseStep.Go onEnded(String reason) {
+        return DatabaseStep.act(() -> {
             computes.onCandidateEnded();
             fail(reason);
         });
@@ -370,7 +370,7 @@ public final class StandbyKeeper {
         storage.walOfWriter(database)
                 .ifPresent(wal ->
                         computes.tellCandidate(new GenerationCommand.TimelineAt(wal.end(), wal.sources(), snapshot)));
-        actor.timers().start(Timer.STANDBY, CHECK_INTERVAL);
+        actor.timers().start(DatabaseTimer.STANDBY, CHECK_INTERVAL);
         if (checks % CHECKS_PER_ROUND == 0) {
             if (demand.lastUsed().filter(used -> !used.isBefore(sharedAt)).isPresent()) {
                 shareWorkingSet();
@@ -389,7 +389,7 @@ public final class StandbyKeeper {
         }
     }
 
-    private Profile profile(Existing database) {
+    private ServerProfile profile(Existing database) {
         return actor.services().profiles().apply(database.runningProfile());
     }
 

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database.standby;
 
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.database.replica.QuorumTimes;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -5,20 +5,20 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.Projected;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.LongOperation;
-import io.spg99.lifecycle.model.OperationReport;
+import io.spg99.lifecycle.view.LongOperation;
+import io.spg99.lifecycle.view.OperationReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -90,13 +90,13 @@ public final class CatalogProjection {
                 operations.ofTimeline().filter(now -> now.endedAt().isEmpty() || !earlier.equals(Optional.of(now)));
         stateChanges.note(before, after, events, reason, operation);
         if (isWakeByClient(before, after)) {
-            actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
+            actor.timers().start(DatabaseTimer.TELL_WAKE, MAX_WAKE_DELAY);
         } else if (before instanceof Existing from && isSoonOutdated(from, events.getLast())) {
             // After a crash, only a row in that state would make an actor announce the end of the start.
             if (after.lifecycle() != Lifecycle.BOOTING) {
                 stateChanges.announce();
             }
-            actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
+            actor.timers().start(DatabaseTimer.TELL_WAKE, MAX_WAKE_DELAY);
         } else {
             publish(after);
         }
@@ -129,7 +129,7 @@ public final class CatalogProjection {
 
     /** Sends the catalog the state changes that it has not received yet, and the current view. */
     public void publish(DatabaseState state) {
-        actor.timers().cancel(Timer.TELL_WAKE);
+        actor.timers().cancel(DatabaseTimer.TELL_WAKE);
         // A reader of the feed must no longer find a database that the feed calls deleted, so that change follows the
         // view.
         if (!(state instanceof Existing hidden && hidden.deletedAt().isPresent())) {
@@ -163,7 +163,7 @@ public final class CatalogProjection {
         actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
     }
 
-    public Step.Go onProjected(Existing database, Outcome<Done> outcome) {
+    public DatabaseStep.Go onProjected(Existing database, Outcome<Done> outcome) {
         writing = false;
         switch (outcome) {
             case Outcome.Ok<Done> ok -> {
@@ -184,10 +184,10 @@ public final class CatalogProjection {
                                 "cannot write to the catalog, will retry: again_in={} reason={}",
                                 RETRY_AFTER,
                                 failed.reason());
-                actor.timers().start(Timer.PROJECT, RETRY_AFTER);
+                actor.timers().start(DatabaseTimer.PROJECT, RETRY_AFTER);
             }
         }
-        return Step.NOTHING;
+        return DatabaseStep.NOTHING;
     }
 
     /**
@@ -195,23 +195,23 @@ public final class CatalogProjection {
      * them. A running database must not wait for an unavailable journal. It therefore persists them only after a
      * successful write to the catalog, which is in the same database as the journal.
      */
-    public Step.Go onMeasured(Existing database) {
+    public DatabaseStep.Go onMeasured(Existing database) {
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> persistMeasures(database);
             case READY ->
-                Step.act(() -> {
+                DatabaseStep.act(() -> {
                     measuresDue = true;
                     project(database);
                 });
-            case ABSENT, CREATING, BOOTING, STOPPING, DELETING, DELETED -> Step.NOTHING;
+            case ABSENT, CREATING, BOOTING, STOPPING, DELETING, DELETED -> DatabaseStep.NOTHING;
         };
     }
 
-    private Step.Go persistMeasures(Existing database) {
+    private DatabaseStep.Go persistMeasures(Existing database) {
         measuresDue = false;
         Measures known = storage.known(database);
         return known.equals(database.measures())
-                ? Step.NOTHING
-                : Step.go("measured", state -> {}, new TimelineMeasured(known, demand.lastUsed(), actor.now()));
+                ? DatabaseStep.NOTHING
+                : DatabaseStep.go("measured", state -> {}, new TimelineMeasured(known, demand.lastUsed(), actor.now()));
     }
 }

@@ -10,8 +10,8 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
@@ -22,15 +22,15 @@ import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Deletion;
-import io.spg99.lifecycle.model.HistoryView;
-import io.spg99.lifecycle.model.LongOperation;
-import io.spg99.lifecycle.model.PreparedView;
-import io.spg99.lifecycle.model.ReadersView;
-import io.spg99.lifecycle.model.Source;
-import io.spg99.lifecycle.model.StandbyView;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.lifecycle.model.LocatedMoment;
+import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.HistoryView;
+import io.spg99.lifecycle.view.LongOperation;
+import io.spg99.lifecycle.view.PreparedView;
+import io.spg99.lifecycle.view.ReadersView;
+import io.spg99.lifecycle.view.StandbyView;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -138,7 +138,7 @@ public final class DatabaseStatus {
     }
 
     /** Returns {@code step}, followed by the reply that the request was accepted, with the state after the step. */
-    public Step.Go acceptAfter(Step.Go step, ActorRef<DatabaseReply> replyTo) {
+    public DatabaseStep.Go acceptAfter(DatabaseStep.Go step, ActorRef<DatabaseReply> replyTo) {
         return step.andThen(state -> actor.answer(replyTo, accepted(state)));
     }
 
@@ -194,7 +194,7 @@ public final class DatabaseStatus {
     private HistoryView history(Existing database) {
         Measures known = storage.known(database);
         HistoryPlan plan = new HistoryPlan(database, known);
-        Optional<Source> parent = database.spec().from().map(Copy::source);
+        Optional<LocatedMoment> parent = database.spec().from().map(Copy::source);
         boolean restoring = TimelineFacts.isBeingReplaced(database, actor.services());
         boolean complete = TimelineFacts.isFullyArchived(database, known);
         boolean purging = database.lifecycle() == Lifecycle.DELETING;
@@ -203,9 +203,9 @@ public final class DatabaseStatus {
                 || (database.isAsleep() && !complete)
                 || storage.lacksLastSnapshot(database);
         return new HistoryView(
-                parent.map(Source::databaseName),
-                parent.map(Source::databaseId),
-                database.base().isPresent() ? database.timelines().branchedAt() : parent.flatMap(Source::at),
+                parent.map(LocatedMoment::databaseName),
+                parent.map(LocatedMoment::databaseId),
+                database.base().isPresent() ? database.timelines().branchedAt() : parent.flatMap(LocatedMoment::at),
                 database.timelines().branchedLsn().map(Lsn::toString),
                 database.spec().tunables().retention().formatHistory(),
                 plan.expiresAt(),

@@ -6,12 +6,12 @@ import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.IdleTimeout;
-import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Tunables;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.HistoryView;
+import io.spg99.lifecycle.view.ReadersView;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -6,9 +6,9 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
-import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.view.LongOperation;
+import io.spg99.lifecycle.view.StateChange;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class StateChangePublisher {
     private final Consumer<String> log;
 
     /** The changes that were logged but not sent to the catalog yet. */
-    private final List<DatabaseChange> noted = new ArrayList<>();
+    private final List<StateChange> noted = new ArrayList<>();
 
     /** The write of the last change. The next write waits for it. */
     private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
@@ -133,7 +133,7 @@ public final class StateChangePublisher {
         log.accept(from + " -> " + to + ", " + reason);
         if ((after instanceof Existing ? after : before) instanceof Existing database) {
             DatabaseSpec spec = database.spec();
-            noted.add(new DatabaseChange(
+            noted.add(new StateChange(
                     clock.instant(),
                     kind,
                     spec.databaseId(),
@@ -152,7 +152,7 @@ public final class StateChangePublisher {
         noted.clear();
     }
 
-    private void announce(DatabaseChange change) {
+    private void announce(StateChange change) {
         announced = announced.thenCompose(done -> catalog.announce(change)).exceptionally(failure -> {
             LOG.warn("database={} cannot publish an event: {}", id, failure.toString());
             return Done.getInstance();

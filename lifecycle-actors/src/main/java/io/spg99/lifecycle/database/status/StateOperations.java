@@ -9,15 +9,15 @@ import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.lifecycle.model.LongOperation;
-import io.spg99.lifecycle.model.LongOperation.Kind;
-import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Upgraded;
-import io.spg99.lifecycle.preflight.Action;
-import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.lifecycle.preflight.PreflightFact;
+import io.spg99.lifecycle.view.LongOperation;
+import io.spg99.lifecycle.view.LongOperation.Kind;
+import io.spg99.lifecycle.view.OperationReport;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashSet;
@@ -131,7 +131,7 @@ final class StateOperations {
 
     private static LongOperation restore(DatabaseSpec spec, RestoreStarted restore) {
         Copy from = restore.wanted();
-        Kind kind = Kind.valueOf(Action.of(from, spec.databaseId()).name());
+        Kind kind = Kind.valueOf(HistoryAction.of(from, spec.databaseId()).name());
         Optional<String> target = from.build()
                 .or(() -> from.groupMove().map(move -> move.to().toString()))
                 .or(() -> Optional.of(from.source().databaseName()).filter(source -> kind == Kind.RESET));
@@ -158,16 +158,16 @@ final class StateOperations {
             case FREEZING, DRAINING -> "waiting for running transactions";
             default -> "switching to the new server";
         };
-        List<Fact> slots = logical
+        List<PreflightFact> slots = logical
                 ? List.of()
                 : database.measures().slots().orElse(List.of()).stream()
-                        .<Fact>map(slot -> new Fact.Slot(slot.name()))
+                        .<PreflightFact>map(slot -> new PreflightFact.Slot(slot.name()))
                         .toList();
         return Optional.of(LongOperation.of(
                         handoffId(database), size.isPresent() ? Kind.RESIZE : sameSize, database.spec(), size, now)
                 .withProgress(Optional.of(progress))
-                .withLosses(
-                        Preflight.check(Action.LOGICAL_REPLICATION_OFF, slots).losses()));
+                .withLosses(Preflight.check(HistoryAction.LOGICAL_REPLICATION_OFF, slots)
+                        .losses()));
     }
 
     /** Returns the ID of the running or last handoff. */

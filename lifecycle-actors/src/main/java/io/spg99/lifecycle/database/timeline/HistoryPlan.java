@@ -1,16 +1,16 @@
 package io.spg99.lifecycle.database.timeline;
 
+import io.spg99.base.time.ClusterClock;
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Backdating;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
-import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.time.DeletionTime;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.lifecycle.setting.Protection;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

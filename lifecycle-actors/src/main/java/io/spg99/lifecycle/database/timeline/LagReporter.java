@@ -7,7 +7,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.database.StorageLags.Lag;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -37,8 +37,9 @@ public final class LagReporter {
         Measures known = storage.known(database);
         firstEnd = firstEnd.or(known::walEnd);
         gauges.accept(known.walEnd().map(end -> {
-            Optional<Instant> unarchived =
-                    end.isAfter(Window.archivedEnd(database, known)) ? storage.unarchivedSince() : Optional.empty();
+            Optional<Instant> unarchived = end.isAfter(HistoryWindow.archivedEnd(database, known))
+                    ? storage.unarchivedSince()
+                    : Optional.empty();
             return new Lag(snapshotLag(database, known, end, storage.gap()), unarchived, storage.recovery(database));
         }));
     }

@@ -1,18 +1,18 @@
 package io.spg99.lifecycle.database.timeline;
 
+import io.spg99.base.time.ClusterClock;
+import io.spg99.base.time.DeletionTime;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.StoredArchive;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DuePoint;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.RestorePointView;
-import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.lifecycle.view.RestorePointView;
 import io.spg99.settings.PointSchedule;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.time.DeletionTime;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +43,7 @@ public record PointPlan(Existing database) {
      *
      * @param first the first end of a period for which it will stand
      */
-    public record Wanted(Instant first, Source source) {
+    public record Wanted(Instant first, LocatedMoment source) {
 
         public Instant moment() {
             return source.at().orElseThrow();
@@ -107,7 +107,7 @@ public record PointPlan(Existing database) {
                 .toList();
         StoredArchive archive = StoredArchive.of(database, known);
         Instant archivedAt = archive.complete() ? now : Collections.min(List.of(archive.at(), now));
-        Window window = Window.of(database, known, now, archivedAt);
+        HistoryWindow window = HistoryWindow.of(database, known, now, archivedAt);
         for (Instant end : ends.stream().filter(unusableUpTo::isBefore).toList()) {
             if (archive.complete()
                     && !archive.at().isAfter(end)
@@ -116,7 +116,7 @@ public record PointPlan(Existing database) {
             }
             // If the archive is dated in the future, its last commits are too, and no time would include them.
             if (isStored(window, known, end) && !ClusterClock.isAhead(archive.at(), now)) {
-                Source source = window.find(database.spec(), Moment.at(end), window.spanAt(end));
+                LocatedMoment source = window.find(database.spec(), Moment.at(end), window.spanAt(end));
                 return Optional.of(new Wanted(ends.getFirst(), source)).filter(any -> hasCommitsUpTo(archive, end));
             }
         }
@@ -125,7 +125,7 @@ public record PointPlan(Existing database) {
     }
 
     /** After an outage, object storage still has moments that are older than the retention. */
-    private boolean isStored(Window window, Measures known, Instant moment) {
+    private boolean isStored(HistoryWindow window, Measures known, Instant moment) {
         return !retention().isZero()
                 && !moment.isBefore(window.spans().getFirst().since())
                 && known.trim().filter(trim -> moment.isBefore(trim.keptFrom())).isEmpty();
@@ -135,14 +135,15 @@ public record PointPlan(Existing database) {
         return archive.complete() || archive.at().isAfter(moment.plus(CLOCK_SKEW));
     }
 
-    private Source wholeArchive(StoredArchive archive, Instant at) {
+    private LocatedMoment wholeArchive(StoredArchive archive, Instant at) {
         DatabaseSpec spec = database.spec();
         StoredBase base = StoredBase.of(database.made());
-        return new Source(spec.databaseId(), spec.name(), base, archive.end(), Optional.empty(), Optional.of(at));
+        return new LocatedMoment(
+                spec.databaseId(), spec.name(), base, archive.end(), Optional.empty(), Optional.of(at));
     }
 
     /** Returns what is due once a point stands for this moment. It is empty if the database sleeps in that state. */
-    public Optional<DuePoint> dueAfter(Source moment, Measures known) {
+    public Optional<DuePoint> dueAfter(LocatedMoment moment, Measures known) {
         StoredArchive archive = StoredArchive.of(database, known);
         boolean rests = archive.complete()
                 && moment.time().isEmpty()

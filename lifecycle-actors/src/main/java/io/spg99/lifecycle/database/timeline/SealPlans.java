@@ -13,16 +13,16 @@ import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.model.IcuLocale;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.RestorePoint;
-import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Upgraded;
+import io.spg99.lifecycle.setting.IcuLocale;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -68,7 +68,7 @@ public final class SealPlans {
 
     /** Plans a trial of all that is archived. */
     public static Trial newTrial(Existing database, Measures known, String build) {
-        return new Trial(id(UUID.randomUUID()).value(), build, Window.archivedEnd(database, known));
+        return new Trial(id(UUID.randomUUID()).value(), build, HistoryWindow.archivedEnd(database, known));
     }
 
     public static SealRequest trial(Existing database, Trial trial, SealRequest.Trial kind) {
@@ -88,7 +88,7 @@ public final class SealPlans {
     }
 
     /** A branch that was created to try a higher version is upgraded again at each reset. */
-    private static Optional<String> keptBuild(Existing database, Source source) {
+    private static Optional<String> keptBuild(Existing database, LocatedMoment source) {
         DatabaseSpec spec = database.spec();
         String image = database.made().image();
         boolean upgrades = spec.from().isPresent()
@@ -116,17 +116,17 @@ public final class SealPlans {
                 Optional.empty());
     }
 
-    private static Source all(Existing database) {
+    private static LocatedMoment all(Existing database) {
         DatabaseSpec spec = database.spec();
         StoredBase base = StoredBase.of(database.made());
-        return new Source(
+        return new LocatedMoment(
                 spec.databaseId(), spec.name(), base, new Lsn(Long.MAX_VALUE), Optional.empty(), Optional.empty());
     }
 
     /** The writer has ended. The archive has all of its WAL, unless its Safekeeper group is lost. */
     private static SealRequest move(Existing database, Measures known, RestoreStarted move) {
         Base base = database.made();
-        Lsn end = Window.archivedEnd(database, known);
+        Lsn end = HistoryWindow.archivedEnd(database, known);
         Optional<GroupMove> group = move.from().groupMove();
         boolean lost = group.filter(GroupMove::lost).isPresent();
         // Nobody can drop the slots of a hidden database, and they must not keep it in a group that is being drained.
@@ -150,7 +150,7 @@ public final class SealPlans {
 
     private static SealRequest copy(
             Existing database, TimelineId timeline, Copy from, Lsn notBefore, Optional<String> build) {
-        Source source = from.source();
+        LocatedMoment source = from.source();
         Base base = source.base().toBase();
         SealRequest.Contents contents =
                 source.databaseId().equals(database.spec().databaseId())
@@ -190,7 +190,7 @@ public final class SealPlans {
     }
 
     private static Lsn beyond(Existing database, Measures known) {
-        Lsn end = Lsn.max(known.walEnd().orElse(Lsn.ZERO), Window.archivedEnd(database, known));
+        Lsn end = Lsn.max(known.walEnd().orElse(Lsn.ZERO), HistoryWindow.archivedEnd(database, known));
         return new Lsn((end.value() & -LSN_GAP) + 2 * LSN_GAP);
     }
 
@@ -237,7 +237,7 @@ public final class SealPlans {
     }
 
     /** @param from empty for a recovery */
-    public static Replacement replacement(DatabaseSpec database, Optional<Source> from, SealResult.Made made) {
+    public static Replacement replacement(DatabaseSpec database, Optional<LocatedMoment> from, SealResult.Made made) {
         Sealed sealed = made.sealed();
         Replacement.Kind kind = from.map(source -> source.databaseId().equals(database.databaseId())
                         ? Replacement.Kind.RESTORE
@@ -245,9 +245,9 @@ public final class SealPlans {
                 .orElse(Replacement.Kind.RECOVERY);
         return new Replacement(
                 kind,
-                from.map(Source::databaseId).orElse(database.databaseId()),
-                from.map(Source::databaseName).orElse(database.name()),
-                from.flatMap(Source::at).or(sealed::lastCommitAt),
+                from.map(LocatedMoment::databaseId).orElse(database.databaseId()),
+                from.map(LocatedMoment::databaseName).orElse(database.name()),
+                from.flatMap(LocatedMoment::at).or(sealed::lastCommitAt),
                 from.map(source -> source.lsnOf(sealed)).orElse(sealed.cut()),
                 made.broughtBack().map(BroughtBack::preparedTransactions).orElse(List.of()),
                 made.broughtBack(),

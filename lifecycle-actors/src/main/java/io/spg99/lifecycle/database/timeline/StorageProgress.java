@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.timeline;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.slot.SlotReport;
@@ -12,16 +13,15 @@ import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.Backdating;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
-import io.spg99.storage.time.ClusterClock;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -121,7 +121,7 @@ public final class StorageProgress {
 
     /** @param seenAt when the end of the archive was the end of the WAL, as far as the actor knew */
     public void onArchived(Existing database, Measures.Archive archive, Instant seenAt) {
-        if (!archive.end().isBefore(Window.archivedEnd(database, known(database)))) {
+        if (!archive.end().isBefore(HistoryWindow.archivedEnd(database, known(database)))) {
             measures = measures.with(archive);
         }
         unarchivedSince =
@@ -302,7 +302,7 @@ public final class StorageProgress {
         if (!owner.equals(told) || repeatDue) {
             tell(database, advanced, owner);
         } else {
-            actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
+            actor.timers().start(DatabaseTimer.CHECK_PAGESERVER, CHECK_INTERVAL);
         }
     }
 
@@ -330,7 +330,7 @@ public final class StorageProgress {
                 plannedCheckpoint(database),
                 database.spec().tenant())));
         told = owner;
-        actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
+        actor.timers().start(DatabaseTimer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database.usage;
 
 import io.spg99.compute.generation.GenerationCommand;
-import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;

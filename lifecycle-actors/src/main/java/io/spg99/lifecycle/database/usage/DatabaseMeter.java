@@ -1,14 +1,14 @@
 package io.spg99.lifecycle.database.usage;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.Profile;
+import io.spg99.compute.spec.ServerProfile;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.Resolution;
 import io.spg99.lifecycle.metrics.Sample;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -59,7 +59,8 @@ public final class DatabaseMeter {
      * @param stored bytes in object storage
      * @return whether the writer is to be asked for its figures
      */
-    public boolean load(GenerationEvent.Load load, Profile profile, int queue, Optional<Long> stored, Instant now) {
+    public boolean load(
+            GenerationEvent.Load load, ServerProfile profile, int queue, Optional<Long> stored, Instant now) {
         if (book.equals(Meter.NONE)) {
             return false;
         }
@@ -113,7 +114,7 @@ public final class DatabaseMeter {
     }
 
     /** Records the time since the last report of a writer that is about to stop. */
-    public void ends(int generation, Profile profile, Optional<Long> stored, Instant now) {
+    public void ends(int generation, ServerProfile profile, Optional<Long> stored, Instant now) {
         last.map(Reported::load)
                 .filter(load -> load.generation() == generation)
                 .ifPresent(load -> load(load, profile, 0, stored, now));

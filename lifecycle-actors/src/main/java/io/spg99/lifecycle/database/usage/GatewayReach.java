@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.database.usage;
 
-import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.lifecycle.database.DatabaseProblems.Cause;

@@ -4,7 +4,7 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -47,7 +47,7 @@ public final class SleepMaintenance {
     }
 
     public void keepWaiting() {
-        actor.timers().start(Timer.MAINTENANCE_SILENCE, SILENCE_LIMIT);
+        actor.timers().start(DatabaseTimer.MAINTENANCE_SILENCE, SILENCE_LIMIT);
     }
 
     /** Stops waiting, and returns whether the reason to sleep still holds. */
@@ -78,6 +78,6 @@ public final class SleepMaintenance {
     public void forget() {
         run = Optional.empty();
         atStop = false;
-        actor.timers().cancel(Timer.MAINTENANCE_SILENCE);
+        actor.timers().cancel(DatabaseTimer.MAINTENANCE_SILENCE);
     }
 }

@@ -2,11 +2,10 @@ package io.spg99.lifecycle.database.writer;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.ColdStarts;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.Proceed;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -15,22 +14,23 @@ import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.PoolsChild.StartingWriter;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationReady;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.handoff.Handoff;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
+import io.spg99.lifecycle.metrics.ColdStarts;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +40,7 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Starts a writer. The Database actor passes it every event of a wake, and persists the events of each {@link Step}
+ * Starts a writer. The Database actor passes it every event of a wake, and persists the events of each {@link DatabaseStep}
  * before it acts on them.
  *
  * <pre>
@@ -194,26 +194,26 @@ public final class Boot {
     }
 
     /** Starts the next generation after one that has ended without failing, as part of the same wake. */
-    public Step.Go startAgain(Existing database, String reason) {
+    public DatabaseStep.Go startAgain(Existing database, String reason) {
         demand.keepPlace(wantedSince());
         return start(database, database.nextGeneration(), reason);
     }
 
-    Step.Go start(Existing database, String reason) {
+    DatabaseStep.Go start(Existing database, String reason) {
         return start(
                 database, ahead.map(Ahead::generation).orElseGet(() -> database.nextGeneration() + skipped), reason);
     }
 
     /** @param generation larger than any before */
-    private Step.Go start(Existing database, int generation, String reason) {
+    private DatabaseStep.Go start(Existing database, int generation, String reason) {
         ColdStarts.Wake current =
                 wake.orElseGet(() -> new ColdStarts.Wake(actor.services().clock()));
         current.attempt();
         wake = Optional.of(current);
         demand.clearDeferredWake();
-        actor.timers().cancel(Timer.PASSIVATE);
-        actor.timers().cancel(Timer.ERROR_PAUSE);
-        actor.timers().cancel(Timer.RETRY);
+        actor.timers().cancel(DatabaseTimer.PASSIVATE);
+        actor.timers().cancel(DatabaseTimer.ERROR_PAUSE);
+        actor.timers().cancel(DatabaseTimer.RETRY);
         computes.spawnWriterIfAbsent(database, generation, demand.placeInQueue());
         Optional<Ahead> asked = ahead.filter(one -> one.generation() == generation);
         ahead = Optional.empty();
@@ -223,7 +223,7 @@ public final class Boot {
         if (asked.isEmpty()) {
             quorum.prepare(database, generation);
         }
-        return Step.go(
+        return DatabaseStep.go(
                 reason,
                 state -> {
                     current.ended("persist");
@@ -315,37 +315,37 @@ public final class Boot {
     }
 
     /** Lets the compute recover while its start position is established. No client is let in before that is done. */
-    public Step.Go onChosen(QuorumEvent.Chosen chosen) {
+    public DatabaseStep.Go onChosen(QuorumEvent.Chosen chosen) {
         if (!(attempt instanceof BootAttempt.Preparing preparing)
                 || preparing.generation() != chosen.generation()
                 || preparing.recovering()) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         become(new BootAttempt.Preparing(chosen.generation(), true, List.of()));
-        return Step.act(() -> recover(new Recovery(chosen.history(), chosen.end(), chosen.sources())));
+        return DatabaseStep.act(() -> recover(new Recovery(chosen.history(), chosen.end(), chosen.sources())));
     }
 
-    public Step.Go onQuorum(Existing database, Outcome<?> outcome) {
+    public DatabaseStep.Go onQuorum(Existing database, Outcome<?> outcome) {
         return switch (attempt) {
             case BootAttempt.Preparing preparing -> onPrepareAnswered(database, preparing, outcome);
             case BootAttempt.Starting starting -> onFollowAnswered(starting, outcome);
-            case BootAttempt.None none -> Step.NOTHING;
-            case BootAttempt.AwaitingQuorum awaiting -> Step.NOTHING;
-            case BootAttempt.Killing killing -> Step.NOTHING;
-            case BootAttempt.BackingOff backingOff -> Step.NOTHING;
+            case BootAttempt.None none -> DatabaseStep.NOTHING;
+            case BootAttempt.AwaitingQuorum awaiting -> DatabaseStep.NOTHING;
+            case BootAttempt.Killing killing -> DatabaseStep.NOTHING;
+            case BootAttempt.BackingOff backingOff -> DatabaseStep.NOTHING;
         };
     }
 
-    private Step.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, Outcome<?> outcome) {
+    private DatabaseStep.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, Outcome<?> outcome) {
         return switch (outcome) {
             case Outcome.Ok<?> ok -> onPrepareAnswered(database, preparing, (QuorumReply) ok.value());
             case Outcome.Failed<?> failed -> onNotPrepared(database, preparing, failed.reason());
         };
     }
 
-    private Step.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, QuorumReply reply) {
+    private DatabaseStep.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, QuorumReply reply) {
         return switch (reply) {
-            case QuorumReply.Prepared prepared -> Step.act(() -> onPrepared(database, preparing, prepared));
+            case QuorumReply.Prepared prepared -> DatabaseStep.act(() -> onPrepared(database, preparing, prepared));
             case QuorumReply.Superseded superseded ->
                 startAnother(
                         database,
@@ -353,27 +353,27 @@ public final class Boot {
                         "superseded: promised=" + superseded.promised());
             case QuorumReply.Unavailable unavailable ->
                 unavailable.permanent()
-                        ? Step.act(() -> kill(unavailable.reason()))
+                        ? DatabaseStep.act(() -> kill(unavailable.reason()))
                         : onNotPrepared(database, preparing, unavailable.reason());
-            case QuorumReply.Created other -> Step.NOTHING;
-            case QuorumReply.Following other -> Step.NOTHING;
-            case QuorumReply.Positions other -> Step.NOTHING;
-            case QuorumReply.Deleted other -> Step.NOTHING;
-            case QuorumReply.Whole other -> Step.NOTHING;
+            case QuorumReply.Created other -> DatabaseStep.NOTHING;
+            case QuorumReply.Following other -> DatabaseStep.NOTHING;
+            case QuorumReply.Positions other -> DatabaseStep.NOTHING;
+            case QuorumReply.Deleted other -> DatabaseStep.NOTHING;
+            case QuorumReply.Whole other -> DatabaseStep.NOTHING;
         };
     }
 
-    private Step.Go startAnother(Existing database, int generation, String reason) {
+    private DatabaseStep.Go startAnother(Existing database, int generation, String reason) {
         computes.abandonWriter();
         return start(database, generation, reason);
     }
 
     /** A generation whose start position was chosen cannot be prepared again, so it needs a new number. */
-    private Step.Go onNotPrepared(Existing database, BootAttempt.Preparing preparing, String reason) {
+    private DatabaseStep.Go onNotPrepared(Existing database, BootAttempt.Preparing preparing, String reason) {
         return preparing.recovering()
                 ? startAnother(
                         database, database.nextGeneration(), "the Safekeepers did not reconcile their WAL: " + reason)
-                : Step.act(() -> {
+                : DatabaseStep.act(() -> {
                     become(new BootAttempt.AwaitingQuorum(database.generation()));
                     requests.retry("wake", reason);
                 });
@@ -402,7 +402,7 @@ public final class Boot {
         }
         become(new BootAttempt.Starting(
                 prepared.generation(), actor.now(), Optional.empty(), false, OptionalInt.empty(), false));
-        actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
+        actor.timers().start(DatabaseTimer.BOOT_DEADLINE, actor.timings().bootDeadline());
         preparing.early().forEach(computes::redeliver);
     }
 
@@ -428,30 +428,30 @@ public final class Boot {
     /** The time in the start queue does not count against this attempt. */
     public void onInLine() {
         if (attempt instanceof BootAttempt.Starting) {
-            actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
+            actor.timers().start(DatabaseTimer.BOOT_DEADLINE, actor.timings().bootDeadline());
         }
     }
 
-    public Step.Go onAccepting(Existing database, GenerationEvent.Accepting accepting) {
+    public DatabaseStep.Go onAccepting(Existing database, GenerationEvent.Accepting accepting) {
         if (!(attempt instanceof BootAttempt.Starting starting)) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         wake.ifPresent(ColdStarts.Wake::mark);
         become(starting.accepts(accepting.writer()));
         // A login ahead of time would find the roles as they were, and the agent's commit waits for the Safekeepers.
         if (accepting.changesRoles()) {
             quorum.followWriter(database, accepting.writer());
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         pools.announceWriter(database, accepting.writer());
         // Without pools there is no client to let in first. Clients whose writer was lost are waiting to commit.
         if (pools.exists() && !demand.isInterrupted() && !agentCommitsFirst(database)) {
             // The first commit waits for this timer, so it must not be late.
-            actor.timers().startPrecise(Timer.FOLLOW, followLater(starting));
+            actor.timers().startPrecise(DatabaseTimer.FOLLOW, followLater(starting));
         } else {
             quorum.followWriter(database, accepting.writer());
         }
-        return Step.NOTHING;
+        return DatabaseStep.NOTHING;
     }
 
     /** The first writer creates the tenant's role, or renames a template's copy. No client gets in before that commit. */
@@ -478,19 +478,19 @@ public final class Boot {
         startingWriter().ifPresent(writer -> quorum.followWriter(database, writer.address()));
     }
 
-    private Step.Go onFollowAnswered(BootAttempt.Starting starting, Outcome<?> outcome) {
+    private DatabaseStep.Go onFollowAnswered(BootAttempt.Starting starting, Outcome<?> outcome) {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
             wake.ifPresent(current -> current.ended("follow"));
             return readyWhenComplete(starting.follows());
         }
         // A server that cannot read its roles refuses the Safekeepers too.
-        return Step.act(() -> kill("the Safekeepers do not stream the writer's WAL: " + Outcome.why(outcome)
+        return DatabaseStep.act(() -> kill("the Safekeepers do not stream the writer's WAL: " + Outcome.why(outcome)
                 + "; if they are healthy, look for damage with 'spg99 db verify'"));
     }
 
-    public Step.Go onConfigured(Existing database, GenerationEvent.Configured event) {
+    public DatabaseStep.Go onConfigured(Existing database, GenerationEvent.Configured event) {
         if (!(attempt instanceof BootAttempt.Starting starting)) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         wake.ifPresent(current -> current.measured(event.phases()));
         return readyWhenComplete(open(database, starting.configured(event.version())));
@@ -509,14 +509,14 @@ public final class Boot {
                 .orElse(starting);
     }
 
-    private Step.Go readyWhenComplete(BootAttempt.Starting starting) {
+    private DatabaseStep.Go readyWhenComplete(BootAttempt.Starting starting) {
         become(starting);
         if (!starting.following()
                 || starting.configured().isEmpty()
                 || starting.accepting().isEmpty()) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
-        return Step.go(
+        return DatabaseStep.go(
                 "the writer is configured and the Safekeepers stream its WAL",
                 this::onReady,
                 new GenerationReady(
@@ -530,7 +530,7 @@ public final class Boot {
     private void onReady(Existing database) {
         Optional<ColdStarts.Wake> finished = wake;
         forget();
-        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.BOOT_DEADLINE);
         computes.markReady();
         handoff.cancel();
         actor.tellSelf(Proceed.INSTANCE);
@@ -549,7 +549,7 @@ public final class Boot {
     public void kill(String reason) {
         revokeWriter();
         become(new BootAttempt.Killing(generation(), reason));
-        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.BOOT_DEADLINE);
         computes.killWriter();
     }
 
@@ -576,20 +576,21 @@ public final class Boot {
      *
      * @param giveUp runs after too many failed attempts, when the database is in {@code error}
      */
-    Step.Go failed(Existing database, String ended, Consumer<Existing> giveUp) {
+    DatabaseStep.Go failed(Existing database, String ended, Consumer<Existing> giveUp) {
         String reason = attempt instanceof BootAttempt.Killing killing ? killing.reason() : ended;
         revokeWriter();
         become(new BootAttempt.BackingOff());
-        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.BOOT_DEADLINE);
         Instant now = actor.now();
         GenerationFailed failed = new GenerationFailed(database.generation(), reason, now);
         if (database.failures() + 1 < actor.timings().maxFailures()) {
-            return Step.go(
+            return DatabaseStep.go(
                     "attempt failed: " + reason,
-                    state -> actor.timers().start(Timer.RETRY, actor.timings().backOff(state.failures())),
+                    state -> actor.timers()
+                            .start(DatabaseTimer.RETRY, actor.timings().backOff(state.failures())),
                     failed);
         }
-        return Step.go(
+        return DatabaseStep.go(
                 "too many failed attempts: " + reason,
                 state -> {
                     forget();
@@ -599,11 +600,11 @@ public final class Boot {
                 new WakeFailed(reason, now));
     }
 
-    public Step.Go onDeadline() {
+    public DatabaseStep.Go onDeadline() {
         if (!(attempt instanceof BootAttempt.Starting starting)) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
-        return Step.act(() -> kill("not ready in time: limit=%s accepting=%s following=%s configured=%s"
+        return DatabaseStep.act(() -> kill("not ready in time: limit=%s accepting=%s following=%s configured=%s"
                 .formatted(
                         actor.timings().bootDeadline(),
                         starting.accepting().isPresent(),
@@ -624,10 +625,10 @@ public final class Boot {
         ahead = Optional.empty();
     }
 
-    Step.Go onRetry(Existing database) {
+    DatabaseStep.Go onRetry(Existing database) {
         return attempt instanceof BootAttempt.BackingOff
                 ? start(database, database.nextGeneration(), "attempt " + (database.failures() + 1))
-                : Step.NOTHING;
+                : DatabaseStep.NOTHING;
     }
 
     /** Returns true if the quorum was unreachable. The next try then depends on whether clients still wait. */

@@ -9,10 +9,10 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Handoff;
-import io.spg99.lifecycle.database.scaling.Takeover;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.handoff.Handoff;
+import io.spg99.lifecycle.database.handoff.Takeover;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import java.time.Duration;
 import java.util.Optional;
@@ -58,19 +58,19 @@ public final class Failover {
     }
 
     /** Tries again after a back-off, unless a stop was waiting for this start or too many attempts have failed. */
-    public Step.Go onEndedWhileBooting(Existing database, GenerationEvent.Ended ended) {
+    public DatabaseStep.Go onEndedWhileBooting(Existing database, GenerationEvent.Ended ended) {
         return stopping.cancelBootIfDeferred(database)
                 .orElseGet(() -> boot.failed(database, ended.reason(), state -> enterError(state, ended.lacksBuild())));
     }
 
     private void enterError(Existing database, boolean lacksBuild) {
         pools.refuseAfterFailedWake(database, lacksBuild);
-        actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
+        actor.timers().start(DatabaseTimer.ERROR_PAUSE, actor.timings().errorPause());
         stopping.onStopped();
     }
 
     /** The writer is lost, unless a handoff has told it to end. */
-    public Step.Go onEndedWhileReady(Existing database, GenerationEvent.Ended ended) {
+    public DatabaseStep.Go onEndedWhileReady(Existing database, GenerationEvent.Ended ended) {
         return switch (database.scaleState()) {
             case STOPPING_OLD -> resolve(database, handoff.onWriterEnded(database));
             case STARTING_NEW, TAKING_OVER -> actor.ignoreStale(ended);
@@ -83,38 +83,38 @@ public final class Failover {
      * Gives up a ready writer that is still running. The standby takes over, or the next generation starts if anybody
      * uses the database. Neither waits for the writer's end, because the next promises fence it.
      */
-    public Step.Go abandon(Existing database, String reason) {
+    public DatabaseStep.Go abandon(Existing database, String reason) {
         return database.lifecycle() == Lifecycle.READY && !database.scaleState().pastTheWriter()
-                ? Step.act(() -> computes.abandonReadyWriter(reason))
-                : Step.NOTHING;
+                ? DatabaseStep.act(() -> computes.abandonReadyWriter(reason))
+                : DatabaseStep.NOTHING;
     }
 
-    private Step.Go replace(Existing database, String reason) {
+    private DatabaseStep.Go replace(Existing database, String reason) {
         return takeover.hasStandby() && !stopping.isLeaving()
                 ? resolve(database, takeover.begin(database, reason))
                 : writerLost(database, reason);
     }
 
-    /** Turns a step of a handoff into one that the actor can perform. {@link Step.Lost} becomes a lost writer. */
-    public Step.Go resolve(Existing database, Step step) {
+    /** Turns a step of a handoff into one that the actor can perform. {@link DatabaseStep.Lost} becomes a lost writer. */
+    public DatabaseStep.Go resolve(Existing database, DatabaseStep step) {
         if (database.lifecycle() != Lifecycle.READY) {
             return actor.ignoreStale(step);
         }
         return switch (step) {
-            case Step.Lost lost -> {
+            case DatabaseStep.Lost lost -> {
                 computes.abandonWriter();
                 yield writerLost(database, handoff.onLost(lost));
             }
-            case Step.Go go -> go;
+            case DatabaseStep.Go go -> go;
         };
     }
 
     /** Asks the pools for their leases before it revokes them. If there are any, the next generation starts at once. */
-    private Step.Go writerLost(Existing database, String reason) {
+    private DatabaseStep.Go writerLost(Existing database, String reason) {
         shortLivedWriters = computes.becameReadyWithin(actor.timings().shortLife()) ? shortLivedWriters + 1 : 0;
         demand.markInterrupted();
         handoff.cancel();
-        return Step.go(
+        return DatabaseStep.go(
                 "writer lost: " + reason,
                 state -> {
                     lastLostGeneration = state.generation();

@@ -5,8 +5,8 @@ import io.spg99.lifecycle.database.InternalMessage.PassivationInspected;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.context.DatabaseStep;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
@@ -23,7 +23,7 @@ public record Passivation(
 
     /** Starts the waiting time again. */
     public void schedule() {
-        actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
+        actor.timers().start(DatabaseTimer.PASSIVATE, actor.timings().passivateAfter());
     }
 
     /** Asks the pools whether the database is in use. Their answer goes to {@link #onInspected}. */
@@ -31,16 +31,16 @@ public record Passivation(
         pools.inspectActivity(PassivationInspected::new);
     }
 
-    public Step.Go onInspected(Existing database, PassivationInspected inspected) {
+    public DatabaseStep.Go onInspected(Existing database, PassivationInspected inspected) {
         if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
             return actor.ignoreStale(inspected);
         }
         boolean stays = pools.mayBeInUse(inspected.activity())
                 || database.timelines().restoring().isPresent()
                 // The pauses between the attempts to make a scheduled point are only in memory.
-                || actor.timers().isActive(Timer.SCHEDULE_PAUSE)
+                || actor.timers().isActive(DatabaseTimer.SCHEDULE_PAUSE)
                 || storage.lacksLastSnapshot(database);
-        return Step.act(stays ? this::schedule : this::passivate);
+        return DatabaseStep.act(stays ? this::schedule : this::passivate);
     }
 
     /** Sharding answers with {@code Database.Leave}. */

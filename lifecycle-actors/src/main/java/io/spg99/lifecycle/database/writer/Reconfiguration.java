@@ -10,18 +10,18 @@ import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
-import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.handoff.Handoff;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
-import io.spg99.lifecycle.model.OutgoingConnections;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.setting.OutgoingConnections;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,7 +31,7 @@ public record Reconfiguration(
 
     private static final String ASKED_FOR = "requested by a user";
 
-    public Step.Go onChange(Existing database, Database.Change change) {
+    public DatabaseStep.Go onChange(Existing database, Database.Change change) {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return actor.reply(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
@@ -52,7 +52,7 @@ public record Reconfiguration(
             handoff.clearFailures();
             events.add(new ProfileChosen(database.chosenProfile(), "a setting of the server has changed", actor.now()));
         }
-        Step.Go step = new Step.Go("settings changed", events, state -> {
+        DatabaseStep.Go step = new DatabaseStep.Go("settings changed", events, state -> {
             actor.tellSelf(Proceed.INSTANCE);
             pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
             Limits limits = change.tunables().limits();
@@ -70,7 +70,7 @@ public record Reconfiguration(
                 || before.readers().logicalReplication() != after.readers().logicalReplication();
     }
 
-    public Step.Go onScale(Existing database, Database.Scale scale) {
+    public DatabaseStep.Go onScale(Existing database, Database.Scale scale) {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return actor.reply(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
@@ -81,7 +81,7 @@ public record Reconfiguration(
         List<DatabaseEvent> events = List.of(
                 new SizeChanged(scale.profile(), actor.now()),
                 new ProfileChosen(scale.profile(), ASKED_FOR, actor.now()));
-        Step.Go step = new Step.Go(
+        DatabaseStep.Go step = new DatabaseStep.Go(
                 scale.profile() + " chosen: " + ASKED_FOR, events, state -> actor.tellSelf(Proceed.INSTANCE));
         return status.acceptAfter(step, scale.replyTo());
     }

@@ -5,7 +5,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseRenamed;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
@@ -18,7 +18,7 @@ import java.util.List;
  */
 public record Renaming(DatabaseContext actor, Stopping stopping, DatabaseStatus status) {
 
-    public Step.Go onRename(Existing database, Database.Rename rename) {
+    public DatabaseStep.Go onRename(Existing database, Database.Rename rename) {
         String name = database.spec().name();
         if (name.equals(rename.to())) {
             return actor.reply(rename.replyTo(), status.accepted(database));
@@ -36,9 +36,9 @@ public record Renaming(DatabaseContext actor, Stopping stopping, DatabaseStatus 
                         rename.replyTo(), new DatabaseReply.Unavailable("the database is changing its writer")));
     }
 
-    private Step.Go withName(Step.Go stop, Database.Rename rename) {
+    private DatabaseStep.Go withName(DatabaseStep.Go stop, Database.Rename rename) {
         List<DatabaseEvent> events = new ArrayList<>(stop.events());
         events.add(new DatabaseRenamed(rename.to(), actor.now()));
-        return new Step.Go("renamed from " + rename.from() + " to " + rename.to(), events, stop.then());
+        return new DatabaseStep.Go("renamed from " + rename.from() + " to " + rename.to(), events, stop.then());
     }
 }

@@ -12,10 +12,10 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
-import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.MoveRequest;
+import io.spg99.lifecycle.database.handoff.MoveRequest;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
@@ -85,8 +85,8 @@ public final class Restarting {
         this.failover = failover;
     }
 
-    public Step.Go onRestart(Restart request) {
-        return Step.act(() -> open.add(request));
+    public DatabaseStep.Go onRestart(Restart request) {
+        return DatabaseStep.act(() -> open.add(request));
     }
 
     /** The later request counts, so the database stays asleep. */
@@ -100,8 +100,8 @@ public final class Restarting {
     public void proceed(Existing database) {
         if (stage != Stage.NONE && !computes.isWriter(writer)) {
             stage = Stage.NONE;
-            actor.timers().cancel(Timer.RESTART_DRAINED);
-            actor.timers().cancel(Timer.RESTART_DEADLINE);
+            actor.timers().cancel(DatabaseTimer.RESTART_DRAINED);
+            actor.timers().cancel(DatabaseTimer.RESTART_DEADLINE);
         }
         open.removeIf(request -> {
             Optional<DatabaseReply> reply = outcome(database, request);
@@ -112,7 +112,7 @@ public final class Restarting {
             return;
         }
         if (database.isAsleep()) {
-            actor.tellSelf(new InternalMessage.Elapsed(Timer.RESTART_START));
+            actor.tellSelf(new InternalMessage.Elapsed(DatabaseTimer.RESTART_START));
         } else if (!database.scaleState().pastTheWriter()) {
             drain(database);
         }
@@ -142,7 +142,7 @@ public final class Restarting {
         maintenance.interrupt();
         if (stopping.canDrain(database) && !database.scaleState().frozen()) {
             pools.freeze(database, MoveRequest.LEAVE_DRAIN.plus(STOP_LIMIT));
-            actor.timers().start(Timer.RESTART_DRAINED, MoveRequest.LEAVE_DRAIN);
+            actor.timers().start(DatabaseTimer.RESTART_DRAINED, MoveRequest.LEAVE_DRAIN);
         } else {
             onDrained(database);
         }
@@ -154,8 +154,8 @@ public final class Restarting {
             return;
         }
         stage = Stage.STOPPING;
-        actor.timers().cancel(Timer.RESTART_DRAINED);
-        actor.timers().start(Timer.RESTART_DEADLINE, STOP_LIMIT);
+        actor.timers().cancel(DatabaseTimer.RESTART_DRAINED);
+        actor.timers().start(DatabaseTimer.RESTART_DEADLINE, STOP_LIMIT);
         if (isStopping(database)) {
             pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
             computes.tellWriter(GenerationCommand.Stop.INSTANCE);
@@ -179,23 +179,24 @@ public final class Restarting {
      *
      * @param asLost handles the end of a ready writer
      */
-    public Step.Go onEnded(Existing database, GenerationEvent.Ended ended, Function<GenerationEvent, Step.Go> asLost) {
+    public DatabaseStep.Go onEnded(
+            Existing database, GenerationEvent.Ended ended, Function<GenerationEvent, DatabaseStep.Go> asLost) {
         avoidBackOff();
-        Step.Go step = asLost.apply(new GenerationEvent.Ended(writer, true, REASON));
+        DatabaseStep.Go step = asLost.apply(new GenerationEvent.Ended(writer, true, REASON));
         return step.events().stream().anyMatch(DatabaseEvent.GenerationEnded.class::isInstance)
-                ? Step.go(REASON, step.then(), stopping.generationEnded(database, true, ended.reason()))
+                ? DatabaseStep.go(REASON, step.then(), stopping.generationEnded(database, true, ended.reason()))
                 : step;
     }
 
-    public Step.Go onDeadline(Existing database) {
+    public DatabaseStep.Go onDeadline(Existing database) {
         if (isStopping(database)) {
             avoidBackOff();
             return failover.abandon(
                     database, REASON + ", and the writer did not stop within " + STOP_LIMIT.toSeconds() + " s");
         }
         return stage == Stage.STOPPING && database.lifecycle() == Lifecycle.STOPPING
-                ? Step.act(computes::killWriter)
-                : actor.ignoreStale(Timer.RESTART_DEADLINE);
+                ? DatabaseStep.act(computes::killWriter)
+                : actor.ignoreStale(DatabaseTimer.RESTART_DEADLINE);
     }
 
     /** A young writer that ends on request is no early crash. */
@@ -204,9 +205,9 @@ public final class Restarting {
     }
 
     /** Like a start on request, this waits for no back-off, and ends the refusal of clients after a failed wake. */
-    public Step.Go onStartDue(Existing database) {
+    public DatabaseStep.Go onStartDue(Existing database) {
         return !open.isEmpty() && database.isAsleep() && !stopping.isLeaving()
                 ? boot.start(database, REASON).andThen(state -> pools.tell(PoolsCommand.Admit.INSTANCE))
-                : actor.ignoreStale(Timer.RESTART_START);
+                : actor.ignoreStale(DatabaseTimer.RESTART_START);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.writer;
 
+import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
@@ -16,22 +17,21 @@ import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
-import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.scaling.Handoff;
-import io.spg99.lifecycle.database.scaling.MoveRequest;
+import io.spg99.lifecycle.database.handoff.Handoff;
+import io.spg99.lifecycle.database.handoff.MoveRequest;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
-import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -109,7 +109,7 @@ public final class Stopping {
 
     // ---- reasons to stop ----------------------------------------------------------------------------------------
 
-    public Step.Go onStop(Existing database, ActorRef<DatabaseReply> replyTo) {
+    public DatabaseStep.Go onStop(Existing database, ActorRef<DatabaseReply> replyTo) {
         StopCause cause = StopCause.REQUESTED;
         demand.suspendSubscriptions();
         return switch (database.lifecycle()) {
@@ -117,7 +117,7 @@ public final class Stopping {
                 status.acceptAfter(
                         database.scaleState().pastTheWriter() ? defer(cause) : stopWriter(database, cause), replyTo);
             case BOOTING -> status.acceptAfter(stopBooting(database, cause), replyTo);
-            case STOPPED -> status.acceptAfter(Step.act(() -> cancelDeferredWake(database)), replyTo);
+            case STOPPED -> status.acceptAfter(DatabaseStep.act(() -> cancelDeferredWake(database)), replyTo);
             case STOPPING, ERROR -> actor.reply(replyTo, status.accepted(database));
             case CREATING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
             case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
@@ -126,7 +126,7 @@ public final class Stopping {
     }
 
     /** Gateways end all sessions of a database only for the reason that a deletion gives. */
-    public Step.Go onDisconnect(Existing database, ActorRef<DatabaseReply> replyTo) {
+    public DatabaseStep.Go onDisconnect(Existing database, ActorRef<DatabaseReply> replyTo) {
         if (database.lifecycle() == Lifecycle.BOOTING || database.scaleState().pastTheWriter()) {
             return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is starting a server: try again"));
         }
@@ -138,15 +138,15 @@ public final class Stopping {
 
     private void cancelDeferredWake(Existing database) {
         if (demand.isWakeDeferred()) {
-            actor.timers().cancel(Timer.RETRY);
+            actor.timers().cancel(DatabaseTimer.RETRY);
             demand.clearDeferredWake();
             pools.refuseWaiting(database);
         }
     }
 
     /** The pools then report as at the idle timeout, so all that keeps a database awake still does. */
-    public Step.Go onSleepIfUnused(Existing database, ActorRef<DatabaseReply> replyTo) {
-        Step.Go ask = Step.act(() -> {
+    public DatabaseStep.Go onSleepIfUnused(Existing database, ActorRef<DatabaseReply> replyTo) {
+        DatabaseStep.Go ask = DatabaseStep.act(() -> {
             askedToSleep = database.generation();
             askedAt = actor.now();
             pools.tell(PoolsCommand.ReportIfUnused.INSTANCE);
@@ -154,7 +154,7 @@ public final class Stopping {
         return status.acceptAfter(ask, replyTo);
     }
 
-    public Step.Go onIdle(Existing database, Idle idle) {
+    public DatabaseStep.Go onIdle(Existing database, Idle idle) {
         if (actor.now().isAfter(askedAt.plus(EARLY_REPORT))) {
             askedToSleep = 0;
         }
@@ -162,12 +162,12 @@ public final class Stopping {
             demand.markOnlyJobs();
         }
         return maySleep(database, idle) && !maintenance.isRunning(database)
-                ? Step.act(() -> maintenance.start(database))
+                ? DatabaseStep.act(() -> maintenance.start(database))
                 : actor.ignoreStale(idle);
     }
 
     /** Stops an idle database without the long maintenance, because its node needs the memory. */
-    public Step.Go stopEarly(Existing database, Idle idle) {
+    public DatabaseStep.Go stopEarly(Existing database, Idle idle) {
         return maySleep(database, idle) && !leaving
                 ? freezeForSleep(database, "it is idle, and its node needs the memory")
                 : actor.ignoreStale(idle);
@@ -192,15 +192,15 @@ public final class Stopping {
     }
 
     /** The writer of an idle database has finished its maintenance, or no longer reports on it. */
-    public Step.Go onMaintained(Existing database) {
+    public DatabaseStep.Go onMaintained(Existing database) {
         boolean sleeps = maintenance.finish(database)
                 && database.lifecycle() == Lifecycle.READY
                 && !database.scaleState().pastTheWriter()
                 && !leaving;
         if (sleeps && demand.hasJobs()) {
-            return Step.act(demand::markOnlyJobs);
+            return DatabaseStep.act(demand::markOnlyJobs);
         }
-        return sleeps && !freezingForSleep ? freezeForSleep(database, whySleep(database)) : Step.NOTHING;
+        return sleeps && !freezingForSleep ? freezeForSleep(database, whySleep(database)) : DatabaseStep.NOTHING;
     }
 
     private String whySleep(Existing database) {
@@ -213,10 +213,10 @@ public final class Stopping {
     }
 
     /** A Gateway with a lease begins a transaction without asking, and the stop would cut that transaction off. */
-    private Step.Go freezeForSleep(Existing database, String reason) {
+    private DatabaseStep.Go freezeForSleep(Existing database, String reason) {
         int generation = database.generation();
         Instant since = actor.now();
-        return Step.act(() -> {
+        return DatabaseStep.act(() -> {
             freezingForSleep = true;
             pools.freezeForSleep(SLEEP_FREEZE, drained -> new FrozenForSleep(generation, since, reason, drained));
         });
@@ -226,14 +226,14 @@ public final class Stopping {
      * Clients that the freeze holds back wake the database again. An exporter's session may keep the pools from
      * draining, but it does not keep the database awake.
      */
-    public Step.Go onFrozenForSleep(Existing database, FrozenForSleep frozen) {
+    public DatabaseStep.Go onFrozenForSleep(Existing database, FrozenForSleep frozen) {
         freezingForSleep = false;
         boolean used = demand.lastUsed().filter(frozen.since()::isBefore).isPresent();
         if (leaving || !isUnneeded(database, frozen.generation()) || (used && !frozen.drained())) {
             return actor.ignoreStale(frozen);
         }
-        Step.Go stop = stopWriter(database, StopCause.IDLE);
-        return new Step.Go(frozen.reason(), stop.events(), stop.then());
+        DatabaseStep.Go stop = stopWriter(database, StopCause.IDLE);
+        return new DatabaseStep.Go(frozen.reason(), stop.events(), stop.then());
     }
 
     /** The writer is making progress with its maintenance or its stop. A node that leaves cannot wait longer. */
@@ -249,13 +249,15 @@ public final class Stopping {
      * Ends the writer or its start, if there is one. A handoff that is past its old writer finishes first. In a move, so
      * does a start whose clients are in, because it cannot stop cleanly yet.
      */
-    public Step.Go stopForRestore(Existing database) {
+    public DatabaseStep.Go stopForRestore(Existing database) {
         return switch (database.lifecycle()) {
             case READY ->
-                database.scaleState().pastTheWriter() ? Step.NOTHING : stopWriter(database, StopCause.RESTORE);
+                database.scaleState().pastTheWriter() ? DatabaseStep.NOTHING : stopWriter(database, StopCause.RESTORE);
             case BOOTING ->
-                movesCleanly(database) && boot.clientsAreIn() ? Step.NOTHING : cancelBoot(database, StopCause.RESTORE);
-            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Step.NOTHING;
+                movesCleanly(database) && boot.clientsAreIn()
+                        ? DatabaseStep.NOTHING
+                        : cancelBoot(database, StopCause.RESTORE);
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> DatabaseStep.NOTHING;
         };
     }
 
@@ -270,7 +272,7 @@ public final class Stopping {
     }
 
     /** Ends the writer or its start, if there is one. Returns empty in the moments in which a stop must wait. */
-    Optional<Step.Go> stopAtOnce(Existing database) {
+    Optional<DatabaseStep.Go> stopAtOnce(Existing database) {
         return switch (database.lifecycle()) {
             case READY ->
                 leaving || database.scaleState().pastTheWriter()
@@ -280,18 +282,18 @@ public final class Stopping {
                 leaving || boot.clientsAreIn()
                         ? Optional.empty()
                         : Optional.of(cancelBoot(database, StopCause.REQUESTED));
-            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Optional.of(Step.NOTHING);
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Optional.of(DatabaseStep.NOTHING);
         };
     }
 
     /** Kills the writer or its start, also during a handoff. The caller tells the pools. */
-    public Step.Go killForDeletion(Existing database) {
+    public DatabaseStep.Go killForDeletion(Existing database) {
         if (database.lifecycle() != Lifecycle.BOOTING && database.lifecycle() != Lifecycle.READY) {
-            return Step.act(computes::killWriter);
+            return DatabaseStep.act(computes::killWriter);
         }
         StoppingStarted started = new StoppingStarted(database.generation(), StopCause.REQUESTED, actor.now());
         boolean hasWriter = computes.hasWriter();
-        return new Step.Go(
+        return new DatabaseStep.Go(
                 StopCause.REQUESTED.reason(),
                 hasWriter ? List.of(started) : List.of(started, generationEnded(database, true, "deleted")),
                 state -> {
@@ -301,7 +303,7 @@ public final class Stopping {
                     maintenance.forget();
                     demand.clearInterrupted();
                     cancelDeferred();
-                    List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE)
+                    List.of(DatabaseTimer.RETRY, DatabaseTimer.BOOT_DEADLINE, DatabaseTimer.STOP_DEADLINE)
                             .forEach(actor.timers()::cancel);
                     if (hasWriter) {
                         computes.killWriter();
@@ -314,7 +316,7 @@ public final class Stopping {
     // ---- leaving the node ---------------------------------------------------------------------------------------
 
     /** Returns the step that begins to stop the writer, or nothing if there is none and the actor can stop at once. */
-    public Optional<Step.Go> onLeave(Existing database) {
+    public Optional<DatabaseStep.Go> onLeave(Existing database) {
         leaving = true;
         maintenance.interrupt();
         demand.clearDeferredWake();
@@ -332,7 +334,7 @@ public final class Stopping {
                                 ? defer(StopCause.MOVING)
                                 : drainOrStop(database));
             }
-            case STOPPING -> Optional.of(Step.act(this::startLeaveDeadline));
+            case STOPPING -> Optional.of(DatabaseStep.act(this::startLeaveDeadline));
         };
     }
 
@@ -343,20 +345,22 @@ public final class Stopping {
     /** At this deadline the actor stops, and its children with it, whatever they are still doing. */
     private void startLeaveDeadline() {
         actor.timers()
-                .start(Timer.LEAVE_DEADLINE, actor.timings().leaveDeadline().multipliedBy(2));
+                .start(
+                        DatabaseTimer.LEAVE_DEADLINE,
+                        actor.timings().leaveDeadline().multipliedBy(2));
     }
 
     /**
      * Lets running transactions finish while new ones wait for the next writer. The freeze is long enough to outlast
      * this writer. With session pooling a freeze would only hold sessions up, so the writer stops at once.
      */
-    private Step.Go drainOrStop(Existing database) {
+    private DatabaseStep.Go drainOrStop(Existing database) {
         if (!canDrain(database)) {
             return stopWriter(database, StopCause.MOVING);
         }
-        return Step.act(() -> {
+        return DatabaseStep.act(() -> {
             pools.freeze(database, MoveRequest.LEAVE_DRAIN.plus(actor.timings().leaveDeadline()));
-            actor.timers().start(Timer.LEAVE_DRAINED, MoveRequest.LEAVE_DRAIN);
+            actor.timers().start(DatabaseTimer.LEAVE_DRAINED, MoveRequest.LEAVE_DRAIN);
         });
     }
 
@@ -372,8 +376,10 @@ public final class Stopping {
     }
 
     /** The transactions have finished, or their time is up. */
-    public Step.Go onDrained(Existing database) {
-        return isDraining(database) ? stopWriter(database, StopCause.MOVING) : actor.ignoreStale(Timer.LEAVE_DRAINED);
+    public DatabaseStep.Go onDrained(Existing database) {
+        return isDraining(database)
+                ? stopWriter(database, StopCause.MOVING)
+                : actor.ignoreStale(DatabaseTimer.LEAVE_DRAINED);
     }
 
     // ---- deferred stops -----------------------------------------------------------------------------------------
@@ -383,8 +389,8 @@ public final class Stopping {
      * while a handoff replaces it, or while clients use it before its Safekeepers have attached. Killing it would leave
      * WAL that is in no snapshot before the next wake.
      */
-    private Step.Go defer(StopCause cause) {
-        return Step.act(() -> {
+    private DatabaseStep.Go defer(StopCause cause) {
+        return DatabaseStep.act(() -> {
             deferred = Optional.of(cause);
             startStopDeadline(cause);
         });
@@ -395,44 +401,46 @@ public final class Stopping {
     }
 
     /** Returns the step of a deferred stop, if there is one and the writer can now stop cleanly. */
-    public Optional<Step.Go> stopIfDue(Existing database) {
+    public Optional<DatabaseStep.Go> stopIfDue(Existing database) {
         return deferred.filter(cause -> database.lifecycle() == Lifecycle.READY
                         && !database.scaleState().pastTheWriter())
                 .map(cause -> cause == StopCause.MOVING ? drainDeferred(database) : stopWriter(database, cause));
     }
 
-    private Step.Go drainDeferred(Existing database) {
+    private DatabaseStep.Go drainDeferred(Existing database) {
         cancelDeferred();
         return drainOrStop(database);
     }
 
     /** Cancels the start if a stop was waiting for it, and returns the step that records this. */
-    Optional<Step.Go> cancelBootIfDeferred(Existing database) {
+    Optional<DatabaseStep.Go> cancelBootIfDeferred(Existing database) {
         return deferred.map(cause -> cancelBoot(database, cause));
     }
 
-    public Step.Go onDeadline(Existing database) {
+    public DatabaseStep.Go onDeadline(Existing database) {
         return switch (database.lifecycle()) {
-            case STOPPING -> Step.act(computes::killWriter);
-            case BOOTING -> cancelBootIfDeferred(database).orElseGet(() -> actor.ignoreStale(Timer.STOP_DEADLINE));
-            case ABSENT, CREATING, STOPPED, READY, ERROR, DELETING, DELETED -> actor.ignoreStale(Timer.STOP_DEADLINE);
+            case STOPPING -> DatabaseStep.act(computes::killWriter);
+            case BOOTING ->
+                cancelBootIfDeferred(database).orElseGet(() -> actor.ignoreStale(DatabaseTimer.STOP_DEADLINE));
+            case ABSENT, CREATING, STOPPED, READY, ERROR, DELETING, DELETED ->
+                actor.ignoreStale(DatabaseTimer.STOP_DEADLINE);
         };
     }
 
     private void startStopDeadline(StopCause cause) {
         DatabaseTimings timings = actor.timings();
         Duration limit = clientsWait(cause) ? timings.leaveDeadline() : timings.stopDeadline();
-        actor.timers().start(Timer.STOP_DEADLINE, limit);
+        actor.timers().start(DatabaseTimer.STOP_DEADLINE, limit);
     }
 
     // ---- the stop itself ----------------------------------------------------------------------------------------
 
-    private Step.Go stopWriter(Existing database, StopCause cause) {
+    private DatabaseStep.Go stopWriter(Existing database, StopCause cause) {
         return stopWriter(database, cause, writerGone(cause));
     }
 
-    private Step.Go stopWriter(Existing database, StopCause cause, PoolsCommand gone) {
-        return Step.go(
+    private DatabaseStep.Go stopWriter(Existing database, StopCause cause, PoolsCommand gone) {
+        return DatabaseStep.go(
                 cause.reason(),
                 state -> {
                     meter.ends(
@@ -459,11 +467,11 @@ public final class Stopping {
                 new StoppingStarted(database.generation(), cause, actor.now()));
     }
 
-    private Step.Go stopBooting(Existing database, StopCause cause) {
+    private DatabaseStep.Go stopBooting(Existing database, StopCause cause) {
         return boot.clientsAreIn() ? defer(cause) : cancelBoot(database, cause);
     }
 
-    private Step.Go cancelBoot(Existing database, StopCause cause) {
+    private DatabaseStep.Go cancelBoot(Existing database, StopCause cause) {
         pools.tell(writerGone(cause));
         if (cause == StopCause.REQUESTED) {
             pools.refuseWaiting(database);
@@ -471,13 +479,14 @@ public final class Stopping {
         boot.forget();
         demand.clearDeferredWake();
         requests.abandon();
-        actor.timers().cancel(Timer.BOOT_DEADLINE);
-        actor.timers().cancel(Timer.RETRY);
+        actor.timers().cancel(DatabaseTimer.BOOT_DEADLINE);
+        actor.timers().cancel(DatabaseTimer.RETRY);
         String reason = "the start was cancelled, because " + cause.reason();
         StoppingStarted started = new StoppingStarted(database.generation(), cause, actor.now());
         return computes.hasWriter()
-                ? Step.go(reason, state -> computes.killWriter(), started)
-                : Step.go(reason, state -> onStopped(), started, generationEnded(database, true, "start cancelled"));
+                ? DatabaseStep.go(reason, state -> computes.killWriter(), started)
+                : DatabaseStep.go(
+                        reason, state -> onStopped(), started, generationEnded(database, true, "start cancelled"));
     }
 
     private static PoolsCommand writerGone(StopCause cause) {

@@ -9,9 +9,9 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.context.RetryingRequests;
-import io.spg99.lifecycle.database.context.Step;
-import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import java.time.Duration;
@@ -38,7 +38,7 @@ public record Waking(
         Predicate<Existing> wakesHeld) {
 
     /** @param subscribed whether the reason is an enabled subscription */
-    public Step.Go onStart(Existing database, boolean subscribed, ActorRef<DatabaseReply> replyTo) {
+    public DatabaseStep.Go onStart(Existing database, boolean subscribed, ActorRef<DatabaseReply> replyTo) {
         demand.clearOnlyJobs();
         demand.onCustomerWaits(database);
         // A writer that is ready reports for itself, and its word may be newer.
@@ -49,12 +49,12 @@ public record Waking(
             return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node", true));
         }
         if (waitsForRestore(database)) {
-            return status.acceptAfter(Step.act(demand::deferWake), replyTo);
+            return status.acceptAfter(DatabaseStep.act(demand::deferWake), replyTo);
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> status.acceptAfter(startOnRequest(database), replyTo);
-            case STOPPING -> status.acceptAfter(Step.act(demand::deferWake), replyTo);
-            case BOOTING, READY -> status.acceptAfter(Step.act(stopping::cancelDeferred), replyTo);
+            case STOPPING -> status.acceptAfter(DatabaseStep.act(demand::deferWake), replyTo);
+            case BOOTING, READY -> status.acceptAfter(DatabaseStep.act(stopping::cancelDeferred), replyTo);
             case CREATING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
             case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, DELETED -> actor.reply(replyTo, new DatabaseReply.NotFound());
@@ -66,23 +66,23 @@ public record Waking(
     }
 
     /** The pools may still be refusing clients after a failed wake. A request ends that pause. */
-    private Step.Go startOnRequest(Existing database) {
+    private DatabaseStep.Go startOnRequest(Existing database) {
         return boot.start(database, "start requested").andThen(state -> pools.tell(PoolsCommand.Admit.INSTANCE));
     }
 
-    public Step.Go onWake(Existing database) {
+    public DatabaseStep.Go onWake(Existing database) {
         if (database.isHidden()) {
-            return Step.act(() -> dropWake(database));
+            return DatabaseStep.act(() -> dropWake(database));
         }
         if (stopping.isLeaving()) {
             return actor.ignoreStale(Wake.INSTANCE);
         }
         if (waitsForRestore(database)) {
-            return Step.act(demand::deferWake);
+            return DatabaseStep.act(demand::deferWake);
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> startNowOrAfterBackOff(database);
-            case CREATING, STOPPING -> Step.act(demand::deferWake);
+            case CREATING, STOPPING -> DatabaseStep.act(demand::deferWake);
             case ABSENT, BOOTING, READY, DELETING, DELETED -> actor.ignoreStale(Wake.INSTANCE);
         };
     }
@@ -94,34 +94,34 @@ public record Waking(
         }
     }
 
-    private Step.Go startNowOrAfterBackOff(Existing database) {
-        if (actor.timers().isActive(Timer.RETRY)) {
+    private DatabaseStep.Go startNowOrAfterBackOff(Existing database) {
+        if (actor.timers().isActive(DatabaseTimer.RETRY)) {
             return actor.ignoreStale(Wake.INSTANCE); // A back-off is running, and its timer wakes the database.
         }
         Optional<Duration> backOff = failover.backOff(database);
         if (backOff.isPresent()) {
             demand.deferWake();
-            return Step.act(() -> actor.timers().start(Timer.RETRY, backOff.get()));
+            return DatabaseStep.act(() -> actor.timers().start(DatabaseTimer.RETRY, backOff.get()));
         }
         return boot.start(database, demand.whyWake());
     }
 
     /** The back-off after a short-lived writer is over. */
-    public Step.Go onRetryWhileStopped(Existing database) {
+    public DatabaseStep.Go onRetryWhileStopped(Existing database) {
         return demand.isWakeDeferred() && !stopping.isLeaving() && !database.isHidden() && !waitsForRestore(database)
                 ? boot.start(database, "retry after a writer that failed soon after its start")
-                : actor.ignoreStale(Timer.RETRY);
+                : actor.ignoreStale(DatabaseTimer.RETRY);
     }
 
     /** Makes the next attempt. If the quorum was unreachable, it first asks whether clients are still waiting. */
-    public Step.Go onRetryWhileBooting(Existing database) {
+    public DatabaseStep.Go onRetryWhileBooting(Existing database) {
         return boot.awaitsQuorum()
-                ? Step.act(
+                ? DatabaseStep.act(
                         () -> pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
                 : boot.onRetry(database);
     }
 
-    public Step.Go onDemandInspected(Existing database, DemandInspected inspected) {
+    public DatabaseStep.Go onDemandInspected(Existing database, DemandInspected inspected) {
         if (inspected.generation() != database.generation()) {
             return actor.ignoreStale(inspected);
         }
@@ -129,7 +129,7 @@ public record Waking(
             case STOPPED ->
                 demand.isSubscribed() || PoolsChild.isInUse(inspected.activity())
                         ? onWake(database)
-                        : Step.act(demand::clearInterrupted);
+                        : DatabaseStep.act(demand::clearInterrupted);
             case BOOTING ->
                 boot.awaitsQuorum()
                         ? retryOrGiveUp(database, demand.isSubscribed() || pools.mayBeInUse(inspected.activity()))
@@ -138,14 +138,14 @@ public record Waking(
         };
     }
 
-    private Step.Go retryOrGiveUp(Existing database, boolean inUse) {
+    private DatabaseStep.Go retryOrGiveUp(Existing database, boolean inUse) {
         if (boot.prepareAgainIfWanted(database, inUse)) {
-            return Step.NOTHING;
+            return DatabaseStep.NOTHING;
         }
         computes.abandonWriter();
         boot.forget();
         String reason = requests.lastFailure().orElse("the Safekeeper quorum could not be reached");
-        return Step.go(
+        return DatabaseStep.go(
                 "no client is waiting any longer",
                 state -> stopping.onStopped(),
                 stopping.generationEnded(database, false, reason));

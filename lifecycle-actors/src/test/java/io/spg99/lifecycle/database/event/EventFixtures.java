@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.database.event;
 
 import io.spg99.lifecycle.model.Copy;
-import io.spg99.storage.wal.Lsn;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -8,30 +8,30 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.PeerNodes;
-import io.spg99.compute.generation.Profile;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.placement.PeerNodes;
 import io.spg99.compute.replica.Replica;
 import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.replica.ReplicaHost;
 import io.spg99.compute.replica.ReplicaPlacement;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.ServerProfile;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseTimings;
 import io.spg99.lifecycle.database.InternalMessage.ReplicaStatus;
-import io.spg99.lifecycle.database.ReplicaMetrics;
 import io.spg99.lifecycle.database.ReplicaServices;
 import io.spg99.lifecycle.database.Samples;
 import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.lifecycle.metrics.ReplicaMetrics;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.WalHistory;
-import io.spg99.testing.rules.IdleActors;
-import io.spg99.testing.rules.MutableClock;
+import io.spg99.testrules.IdleActors;
+import io.spg99.testrules.MutableClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -116,7 +116,7 @@ class ReplicasTest {
                 Samples.BASE,
                 generation,
                 1,
-                Profile.L1,
+                ServerProfile.L1,
                 OptionalInt.empty(),
                 0,
                 Optional.empty(),

@@ -9,8 +9,8 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.autoscale.Autoscaler;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
-import io.spg99.lifecycle.autoscale.Capacity;
 import io.spg99.lifecycle.autoscale.LoadSample;
+import io.spg99.lifecycle.autoscale.ProfileCapacity;
 import io.spg99.lifecycle.database.DatabaseFixtures;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
@@ -104,7 +104,7 @@ class LoadWatchTest {
         Autoscaler.Decision decision = Autoscaler.decide(
                 AutoscalerSettings.from(ConfigFactory.load()),
                 policy,
-                profile -> new Capacity(1, 1024),
+                profile -> new ProfileCapacity(1, 1024),
                 Profile.L3,
                 watch.samples(),
                 START.plusSeconds(90),

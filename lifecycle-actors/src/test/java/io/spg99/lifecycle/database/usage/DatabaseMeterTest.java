@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.Profile;
+import io.spg99.compute.spec.ServerProfile;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.lifecycle.database.DatabaseFixtures;
@@ -14,8 +14,8 @@ import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.MeterStore;
 import io.spg99.lifecycle.metrics.Sample;
-import io.spg99.storage.wal.Lsn;
-import io.spg99.testing.rules.MutableClock;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.testrules.MutableClock;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -36,7 +36,7 @@ class DatabaseMeterTest {
         clock.advance(Duration.ofSeconds(1));
         return meter.load(
                 DatabaseFixtures.load(generation, Duration.ofMillis(cpuMillis), 1 << 20, 0, 0),
-                Profile.L1,
+                ServerProfile.L1,
                 0,
                 Optional.of(5L),
                 clock.instant());
@@ -119,8 +119,8 @@ class DatabaseMeterTest {
     void aWriterThatStopsWasAwakeUntilThen() {
         load(2, 0);
         clock.advance(Duration.ofSeconds(7));
-        meter.ends(3, Profile.L1, Optional.empty(), clock.instant());
-        meter.ends(2, Profile.L1, Optional.empty(), clock.instant());
+        meter.ends(3, ServerProfile.L1, Optional.empty(), clock.instant());
+        meter.ends(2, ServerProfile.L1, Optional.empty(), clock.instant());
         assertEquals(Optional.of(8.0), written().get(Figure.AWAKE_SECONDS));
     }
 

@@ -1,0 +1,33 @@
+package io.spg99.benchmarks.measure;
+
+import java.io.IOException;
+import java.util.Collection;
+
+/** What processes hold of the machine's memory: pages that several have count for each in part. */
+public final class ProcessMemory {
+
+    private ProcessMemory() {}
+
+    /** Those that have ended meanwhile hold none. */
+    public static double megabytes(Collection<Long> pids) throws IOException {
+        return megabytes(pids, "smaps_rollup", "Pss:");
+    }
+
+    /** Counts shared pages in full, and costs far less than {@link #megabytes}. */
+    public static double residentMegabytes(Collection<Long> pids) throws IOException {
+        return megabytes(pids, "status", "VmRSS:");
+    }
+
+    private static double megabytes(Collection<Long> pids, String file, String field) throws IOException {
+        long kilobytes = 0;
+        for (long pid : pids) {
+            kilobytes += ProcessFiles.read(pid, file)
+                    .orElse("")
+                    .lines()
+                    .filter(line -> line.startsWith(field))
+                    .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                    .sum();
+        }
+        return kilobytes / 1024.0;
+    }
+}

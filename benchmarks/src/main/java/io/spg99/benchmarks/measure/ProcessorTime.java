@@ -1,0 +1,93 @@
+package io.spg99.benchmarks.measure;
+
+import io.spg99.harness.DevProcess;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+
+/** What processes have used of the processors, in nanoseconds. */
+public final class ProcessorTime {
+
+    /** A tick of {@code /proc/<pid>/stat}: USER_HZ is 100 on every Linux. */
+    private static final long TICK_NANOS = 10_000_000;
+
+    /** In {@code /proc/<pid>/stat}, after the name: user and system time, then those of ended children. */
+    private static final int UTIME = 11;
+
+    private static final int CUTIME = 13;
+
+    /** Processes of one kind, asked for anew each time. */
+    @FunctionalInterface
+    public interface Group {
+        Collection<Long> pids() throws IOException;
+    }
+
+    private ProcessorTime() {}
+
+    /** The platform's own process and its PostgreSQL servers. */
+    public static Group all(DevProcess dev) {
+        return () -> LongStream.concat(
+                        LongStream.of(dev.process().pid()),
+                        dev.process().descendants().mapToLong(ProcessHandle::pid))
+                .boxed()
+                .toList();
+    }
+
+    /** With those of their processes that have ended. */
+    public static long of(Group group) throws IOException {
+        long sum = 0;
+        for (long pid : group.pids()) {
+            sum += own(pid) + ofEndedChildren(pid);
+        }
+        return sum;
+    }
+
+    static long ofEndedChildren(long pid) throws IOException {
+        return ticks(pid, CUTIME) * TICK_NANOS;
+    }
+
+    @FunctionalInterface
+    public interface Reading {
+        long nanos() throws IOException;
+    }
+
+    /** The share of one core that each uses, over the same time. */
+    public static List<Double> cores(int seconds, List<Reading> readings) throws IOException, InterruptedException {
+        long[] before = read(readings);
+        long begin = System.nanoTime();
+        TimeUnit.SECONDS.sleep(seconds);
+        long[] after = read(readings);
+        double took = (System.nanoTime() - begin) / 1e9;
+        return LongStream.range(0, before.length)
+                .mapToObj(i -> (after[(int) i] - before[(int) i]) / 1e9 / took)
+                .toList();
+    }
+
+    private static long[] read(List<Reading> readings) throws IOException {
+        long[] nanos = new long[readings.size()];
+        for (int i = 0; i < nanos.length; i++) {
+            nanos[i] = readings.get(i).nanos();
+        }
+        return nanos;
+    }
+
+    /** To the nanosecond for those with one thread, as PostgreSQL's have: ticks would lose most of a short one. */
+    public static long own(long pid) throws IOException {
+        if (ProcessFiles.threads(pid).size() == 1) {
+            return ProcessFiles.read(pid, "schedstat")
+                    .map(text -> Long.parseLong(text.split(" ", 2)[0]))
+                    .orElse(0L);
+        }
+        return ticks(pid, UTIME) * TICK_NANOS;
+    }
+
+    /** This field and the next one; zero if the process is gone. */
+    private static long ticks(long pid, int field) throws IOException {
+        return ProcessFiles.read(pid, "stat")
+                .map(text -> text.substring(text.lastIndexOf(')') + 2).split(" ", -1))
+                .map(all -> Long.parseLong(all[field]) + Long.parseLong(all[field + 1]))
+                .orElse(0L);
+    }
+}

@@ -1,0 +1,121 @@
+package io.spg99.benchmarks.workload;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.benchmarks.measure.CommonSteps;
+import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.ApiClient;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Many databases of one platform, a hundred to a tenant: {@code tenant_000/db_00000} is the first. */
+public final class DatabaseFleet {
+
+    /** Databases of a tenant. */
+    public static final int OF_EACH = 100;
+
+    /** Databases that are made, or filled, or stopped at one time. */
+    private static final int AT_ONCE = 8;
+
+    private static final Duration ASLEEP_LIMIT = Duration.ofMinutes(5);
+
+    /** Of the table that {@link #fill} makes. */
+    private static final int ROWS = 1000;
+
+    public static final String TABLE =
+            "CREATE TABLE small AS SELECT g AS id, md5(g::text) AS text FROM generate_series(1, " + ROWS + ") g";
+
+    /** Fails unless all rows of that table are there. */
+    public static final String QUERY = "SELECT 1 / (count(*) = " + ROWS + ")::int FROM small";
+
+    /** @param user of PostgreSQL, the tenant's */
+    public record Member(String tenant, String name, String user, String password) {}
+
+    private final DevProcess dev;
+    private final List<Member> members;
+
+    private DatabaseFleet(DevProcess dev, List<Member> members) {
+        this.dev = dev;
+        this.members = members;
+    }
+
+    /** Makes so many databases, which sleep and have never been awake. */
+    public static DatabaseFleet make(DevProcess dev, int databases) throws Exception {
+        System.out.printf("making %,d databases%n", databases);
+        ApiClient api = dev.api();
+        List<Member> members = new ArrayList<>();
+        for (int first = 0; first < databases; first += OF_EACH) {
+            String tenant = "tenant_%03d".formatted(first / OF_EACH);
+            JsonNode made = created(api.post("/v2/tenants", "{\"name\":\"%s\"}".formatted(tenant)));
+            IntStream.range(first, Math.min(databases, first + OF_EACH))
+                    .mapToObj(number -> new Member(
+                            tenant,
+                            "db_%05d".formatted(number),
+                            made.path("pg_user").asText(),
+                            made.path("pg_password").asText()))
+                    .forEach(members::add);
+        }
+        DatabaseFleet fleet = new DatabaseFleet(dev, List.copyOf(members));
+        long begin = System.nanoTime();
+        CommonSteps.forEach(
+                members,
+                AT_ONCE,
+                member -> created(api.post(
+                        "/v2/tenants/" + member.tenant() + "/dbs", "{\"name\":\"%s\"}".formatted(member.name()))));
+        System.out.printf("made in %.0f s%n", (System.nanoTime() - begin) / 1e9);
+        return fleet;
+    }
+
+    public static JsonNode created(ApiClient.Answer answer) {
+        if (answer.status() != 201) {
+            throw new IllegalStateException("not made: " + answer);
+        }
+        return answer.body();
+    }
+
+    /** The same databases, of a platform that was started again. */
+    public DatabaseFleet on(DevProcess again) {
+        return new DatabaseFleet(again, members);
+    }
+
+    public List<Member> members() {
+        return members;
+    }
+
+    public Connection connect(Member member) throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(member.name()), member.user(), member.password());
+    }
+
+    /** Wakes the first so many for the first time, and gives each a small table. */
+    public void fill(int count) throws Exception {
+        System.out.printf("filling %,d%n", count);
+        CommonSteps.forEach(
+                members.subList(0, count), AT_ONCE, member -> CommonSteps.executeAndClose(connect(member), TABLE));
+    }
+
+    /** Stops the first so many, and waits until all that they have written is in snapshots, as of databases that have slept for a while. */
+    public void sleep(int count) throws Exception {
+        sleep(members.subList(0, count));
+    }
+
+    public void sleep(Member member) throws Exception {
+        sleep(List.of(member));
+    }
+
+    public void sleep(List<Member> awake) throws Exception {
+        ApiClient api = dev.api();
+        CommonSteps.forEach(awake, AT_ONCE, member -> api.stop(member.tenant(), member.name()));
+        for (Member member : awake) {
+            api.awaitDatabase(
+                    member.tenant(),
+                    member.name(),
+                    ASLEEP_LIMIT,
+                    json -> !json.path("snapshot_lsn").asText().isEmpty()
+                            && json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+        }
+    }
+}

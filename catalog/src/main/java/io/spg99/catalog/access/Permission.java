@@ -1,0 +1,28 @@
+package io.spg99.catalog.access;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * A permission says what an API key may do with what it sees. A key without any can only read. The API has these
+ * words, so they must not change.
+ */
+public enum Permission {
+    CAN_CREATE_TENANT,
+    /** Also read and rotate the credentials that a database is used with. */
+    CAN_CREATE_DB,
+    /** Start, stop, choose a profile, change settings. */
+    CAN_SCALE,
+    CAN_DELETE;
+
+    public String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    public static Optional<Permission> parse(String word) {
+        return Arrays.stream(values())
+                .filter(permission -> permission.word().equals(word))
+                .findFirst();
+    }
+}

@@ -1,0 +1,354 @@
+package io.spg99.client.apply;
+
+import io.spg99.client.io.Cells;
+import io.spg99.client.io.Failure;
+import io.spg99.client.io.Json;
+import io.spg99.client.io.ShellCaller;
+import io.spg99.client.io.TextInput;
+import io.spg99.client.option.PostgresOptions;
+import io.spg99.client.option.SettingValues;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
+import java.io.IOException;
+import java.io.StringReader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * The tenants, databases and grants that the file of {@code spg99 apply} declares. The parser accepts files as people type
+ * them: with tabs, a byte order mark, Windows line ends, and lists or maps. It rejects an invalid file, naming the
+ * line, before anything is changed.
+ *
+ * @param grants empty if the file leaves the grants alone
+ */
+public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> grants) {
+
+    private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$-]{0,62}");
+
+    /** The Gateway's admin console and the agent's database have these names. */
+    private static final Set<String> RESERVED = Set.of("spg99", "spg99-agent");
+
+    /** Tabs are taken as editors show them most often; only that they are used alike in all of a file matters. */
+    private static final int TAB = 8;
+
+    private static final String FROM = "from";
+
+    private static final Map<String, String> EXAMPLES =
+            Map.of("tenant", "databases: [shop]", "database", "size: L2", "grant", "provider: company");
+
+    /** @param databases a parent comes before its branches */
+    record Tenant(String name, List<Database> databases) {}
+
+    /**
+     * @param parent present for a branch
+     * @param settings those that the file names, as the API takes them
+     */
+    record Database(String name, Optional<String> parent, Map<String, Json> settings) {}
+
+    /** A mapping or a name in the file, and where it is. */
+    record Entry(String name, Node content, int line) {}
+
+    boolean resetsAny() {
+        return tenants.stream()
+                .flatMap(tenant -> tenant.databases().stream())
+                .anyMatch(database -> database.settings().containsValue(SettingValues.RESET));
+    }
+
+    public static DesiredState parse(byte[] file) {
+        // Text from a web page has no-break spaces, which YAML does not take for space. No value here has one.
+        String text = spaced(TextInput.decode(file).replace('\u00A0', ' '));
+        Node root;
+        try {
+            root = new Yaml().compose(new StringReader(text));
+        } catch (MarkedYAMLException e) {
+            String problem = e.getProblem() == null ? "it cannot be read" : e.getProblem();
+            throw e.getProblemMark() == null
+                    ? Failure.failed(problem)
+                    : wrong(e.getProblemMark().getLine() + 1, problem);
+        } catch (YAMLException e) {
+            throw Failure.failed(String.valueOf(e.getMessage()));
+        }
+        if (root == null) {
+            throw Failure.failed("it is empty: it must name tenants");
+        }
+        if (root instanceof ScalarNode) {
+            throw wrong(line(root), "expected the fields tenants, grants");
+        }
+        Map<String, Node> top = fields(root, List.of("tenants", "grants"));
+        if (top.isEmpty()) {
+            throw wrong(line(root), "field 'tenants' is missing");
+        }
+        return new DesiredState(
+                Optional.ofNullable(top.get("tenants")).stream()
+                        .flatMap(node -> entries(node, "tenant").stream())
+                        .map(tenant -> new Tenant(tenant.name(), databases(tenant)))
+                        .toList(),
+                Optional.ofNullable(top.get("grants"))
+                        .map(node -> entries(node, "grant").stream()
+                                .map(DesiredGrant::parse)
+                                .toList()));
+    }
+
+    /** YAML knows no tabs. No value here has one, so that they can only stand for space. */
+    private static String spaced(String text) {
+        if (text.indexOf('\t') < 0) {
+            return text;
+        }
+        boolean spaces = text.lines().anyMatch(line -> line.matches(" +[^ #].*"));
+        StringBuilder spaced = new StringBuilder();
+        int number = 0;
+        for (String line : text.split("\n", -1)) {
+            number++;
+            if (spaces && line.matches("\\s*\t\\s*[^\\s#].*") && !isFlow(text)) {
+                throw wrong(number, "it is indented with a tab, other lines with spaces: use one of them");
+            }
+            int column = 0;
+            for (int i = 0; i < line.length(); i++) {
+                char c = line.charAt(i);
+                int width = c == '\t' ? TAB - column % TAB : 1;
+                spaced.repeat(c == '\t' ? " " : String.valueOf(c), width);
+                column += width;
+            }
+            spaced.append('\n');
+        }
+        return spaced.toString();
+    }
+
+    /** Returns true for JSON, in which indentation has no meaning. */
+    private static boolean isFlow(String text) {
+        return text.stripLeading().startsWith("{");
+    }
+
+    private static List<Database> databases(Entry tenant) {
+        Map<String, Node> fields = fields(tenant.content(), List.of("name", "databases"));
+        Node databases = fields.get("databases");
+        List<Database> found = new ArrayList<>();
+        if (databases != null) {
+            for (Entry database : entries(databases, "database")) {
+                if (RESERVED.contains(database.name())) {
+                    throw wrong(
+                            database.line(),
+                            "'%s' is reserved for the platform: choose another".formatted(database.name()));
+                }
+                Map<String, Node> own =
+                        fields(database.content(), DatabaseSetting.fieldsAnd("name", FROM, PostgresOptions.VERSION));
+                Optional<String> parent = Optional.ofNullable(own.get(FROM)).map(node -> parent(tenant, node));
+                found.add(new Database(database.name(), parent, settings(own)));
+            }
+        }
+        return parentsFirst(tenant, found);
+    }
+
+    /** A missing value is refused, because a template's gap must not give a customer an empty database. */
+    private static String parent(Entry tenant, Node node) {
+        String name = isNothing(node) ? "" : text(node);
+        String local = name.startsWith(tenant.name() + "/") ? name.substring(name.indexOf('/') + 1) : name;
+        if (!NAME.matcher(local).matches()) {
+            throw wrong(line(node), "from must name a database of the tenant '%s'".formatted(tenant.name()));
+        }
+        return local;
+    }
+
+    private static List<Database> parentsFirst(Entry tenant, List<Database> databases) {
+        Map<String, Database> waiting = new LinkedHashMap<>();
+        databases.forEach(database -> waiting.put(database.name(), database));
+        List<Database> ordered = new ArrayList<>();
+        while (!waiting.isEmpty()) {
+            List<Database> next = waiting.values().stream()
+                    .filter(database ->
+                            database.parent().filter(waiting::containsKey).isEmpty())
+                    .toList();
+            if (next.isEmpty()) {
+                throw wrong(
+                        tenant.line(),
+                        "the fields 'from' of %s form a circle".formatted(Cells.some(List.copyOf(waiting.keySet()))));
+            }
+            ordered.addAll(next);
+            next.forEach(database -> waiting.remove(database.name()));
+        }
+        return List.copyOf(ordered);
+    }
+
+    /** Named things, in either form: a list of names or of maps with a name, or a map by name. */
+    private static List<Entry> entries(Node node, String kind) {
+        List<Entry> entries = new ArrayList<>();
+        switch (node) {
+            case SequenceNode list -> list.getValue().forEach(item -> entries.add(named(item, kind)));
+            case MappingNode map -> map.getValue().forEach(pair -> entries.add(keyed(pair, kind)));
+            default -> {
+                if (!isNothing(node)) {
+                    throw wrong(line(node), "%ss must be a list, or a map by name".formatted(kind));
+                }
+            }
+        }
+        Map<String, Integer> lines = new LinkedHashMap<>();
+        for (Entry entry : entries) {
+            if (!NAME.matcher(entry.name()).matches()) {
+                throw wrong(
+                        entry.line(),
+                        "'%s' cannot name a %s: use up to 63 letters, digits, _, - and $, and start with a letter or _"
+                                .formatted(entry.name(), kind));
+            }
+            Integer before = lines.put(entry.name(), entry.line());
+            if (before != null) {
+                throw wrong(
+                        entry.line(), "%s '%s' is already defined in line %d".formatted(kind, entry.name(), before));
+            }
+        }
+        return entries;
+    }
+
+    private static Entry named(Node item, String kind) {
+        if (item instanceof ScalarNode) {
+            return new Entry(name(item, kind), item, line(item));
+        }
+        if (item instanceof MappingNode map) {
+            for (NodeTuple pair : map.getValue()) {
+                if (text(pair.getKeyNode()).equals("name")) {
+                    return new Entry(name(pair.getValueNode(), kind), item, line(pair.getValueNode()));
+                }
+            }
+        }
+        throw wrong(line(item), "this %s has no name".formatted(kind));
+    }
+
+    private static Entry keyed(NodeTuple pair, String kind) {
+        String name = name(pair.getKeyNode(), kind);
+        Node content = pair.getValueNode();
+        int line = line(pair.getKeyNode());
+        if (content instanceof ScalarNode && !isNothing(content)) {
+            throw wrong(
+                    line,
+                    "%s '%s' must be followed by fields, such as '%s', or by nothing"
+                            .formatted(kind, name, EXAMPLES.get(kind)));
+        }
+        if (content instanceof MappingNode fields) {
+            for (NodeTuple field : fields.getValue()) {
+                if (text(field.getKeyNode()).equals("name")
+                        && !name(field.getValueNode(), kind).equals(name)) {
+                    throw wrong(
+                            line(field.getKeyNode()), "%s '%s' has a second name: remove one".formatted(kind, name));
+                }
+            }
+        }
+        return new Entry(name, content, line);
+    }
+
+    /** Templates write null for a missing value, and YAML reads true and no as booleans: neither is meant as a name. */
+    private static String name(Node node, String kind) {
+        if (isNothing(node)) {
+            throw wrong(line(node), "this %s has no name".formatted(kind));
+        }
+        if (node.getTag().equals(Tag.BOOL)) {
+            throw wrong(
+                    line(node),
+                    "%s is a boolean and cannot name a %s: put it in quotes if it is meant as a name"
+                            .formatted(text(node), kind));
+        }
+        return text(node);
+    }
+
+    private static Map<String, Json> settings(Map<String, Node> fields) {
+        Map<String, Json> settings = new LinkedHashMap<>();
+        fields.forEach((field, node) -> DatabaseSetting.named(field)
+                .filter(setting -> !isAbsent(setting, node))
+                .ifPresent(setting -> settings.put(field, value(setting, node))));
+        Node version = fields.get(PostgresOptions.VERSION);
+        if (version != null && !isNothing(version)) {
+            String complaint =
+                    "%s must be %s, not '%s'".formatted(PostgresOptions.VERSION, PostgresOptions.RULE, text(version));
+            settings.put(
+                    PostgresOptions.VERSION,
+                    PostgresOptions.parse(text(version)).orElseThrow(() -> wrong(line(version), complaint)));
+        }
+        return settings;
+    }
+
+    /** A written null means what it means in the API. Nothing after the colon never changes a setting. */
+    private static boolean isAbsent(DatabaseSetting setting, Node node) {
+        return isNothing(node)
+                && (text(node).isEmpty() || setting.type().nullValue().isEmpty());
+    }
+
+    private static Json value(DatabaseSetting setting, Node node) {
+        if (isNothing(node)) {
+            if (setting.type() instanceof ValueType.Addresses) {
+                // Templates write null for a missing value, and that must not open a database to everyone.
+                throw wrong(line(node), setting.field() + " is null: write any to allow all addresses, or remove it");
+            }
+            return Json.NULL;
+        }
+        String text = node instanceof SequenceNode list
+                ? setting.type()
+                        .join(list.getValue().stream().map(DesiredState::text).toList())
+                        .orElseGet(() -> text(node))
+                : text(node);
+        String complaint =
+                "%s must be %s, not '%s'".formatted(setting.field(), SettingValues.rule(setting, text), text);
+        return SettingValues.parse(setting, text).orElseThrow(() -> wrong(line(node), complaint));
+    }
+
+    /** Returns the fields of a mapping, which must be known and unique. A plain name or an empty node has none. */
+    static Map<String, Node> fields(Node node, List<String> known) {
+        Map<String, Node> fields = new LinkedHashMap<>();
+        if (node instanceof MappingNode map) {
+            for (NodeTuple pair : map.getValue()) {
+                String field = text(pair.getKeyNode()).replace('-', '_');
+                int line = line(pair.getKeyNode());
+                if (!known.contains(field)) {
+                    throw wrong(
+                            line, "unknown field '%s': valid fields are %s".formatted(field, String.join(", ", known)));
+                }
+                if (fields.put(field, pair.getValueNode()) != null) {
+                    throw wrong(line, "field '%s' is given twice".formatted(field));
+                }
+            }
+        } else if (!(node instanceof ScalarNode)) {
+            throw wrong(line(node), "expected the fields " + String.join(", ", known));
+        }
+        return fields;
+    }
+
+    static boolean isNothing(Node node) {
+        return node.getTag().equals(Tag.NULL);
+    }
+
+    static String text(Node node) {
+        if (node instanceof ScalarNode scalar) {
+            return scalar.getValue();
+        }
+        throw wrong(line(node), "expected a single value");
+    }
+
+    static int line(Node node) {
+        return node.getStartMark().getLine() + 1;
+    }
+
+    static Failure wrong(int line, String problem) {
+        return Failure.failed("line %d: %s".formatted(line, problem));
+    }
+
+    /** From a file, or with {@code -} from standard input. */
+    static DesiredState read(ShellCaller caller, String file) throws IOException {
+        byte[] bytes = TextInput.bytes(caller, "--file", file);
+        try {
+            return parse(bytes);
+        } catch (Failure e) {
+            throw e.about(file.equals("-") ? "standard input" : file);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** The command {@code spg99 apply}, which makes a platform match a file. */
+@NullMarked
+package io.spg99.client.apply;
+
+import org.jspecify.annotations.NullMarked;

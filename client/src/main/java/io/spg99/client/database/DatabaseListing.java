@@ -1,0 +1,35 @@
+package io.spg99.client.database;
+
+import io.spg99.client.api.Api;
+import io.spg99.client.command.Call;
+import io.spg99.client.io.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the databases that a command lists, and chooses the form of their table. */
+public final class DatabaseListing {
+
+    private DatabaseListing() {}
+
+    public static List<Json> databases(Call call, Optional<String> state) {
+        List<String> tenants = call.argumentOrTenant()
+                .map(List::of)
+                .orElseGet(() -> call.api().all("/v2/tenants").stream()
+                        .map(tenant -> tenant.text("name"))
+                        .toList());
+        List<Json> databases = new ArrayList<>();
+        for (String tenant : tenants) {
+            String path = Api.path("v2", "tenants", tenant, "dbs");
+            call.api().all(path).stream()
+                    .filter(database ->
+                            state.isEmpty() || database.text("state").equals(state.get()))
+                    .forEach(databases::add);
+        }
+        return databases;
+    }
+
+    public static boolean isShort(Call call) {
+        return call.output().isTable() && call.caller().terminal().isPresent() && !call.has("--wide");
+    }
+}

@@ -1,5 +1,0 @@
-/** Adds PostgreSQL installations to this machine, for {@code spg99 postgres}. */
-@NullMarked
-package io.spg99.cluster.builds;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Lets the pods of the Helm chart join their platform without a one-time token. */
-@NullMarked
-package io.spg99.cluster.kubernetes;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Connects the verification and the repair of databases to the roles of a node. */
-@NullMarked
-package io.spg99.cluster.scrub;
-
-import org.jspecify.annotations.NullMarked;

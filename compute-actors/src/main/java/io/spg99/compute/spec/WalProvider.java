@@ -1,0 +1,61 @@
+package io.spg99.compute.spec;
+
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
+import io.spg99.snapshot.retention.WalHold;
+import io.spg99.storage.safekeeper.WalSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** Port: brings the WAL a generation starts from, and that of a running writer. */
+public interface WalProvider {
+
+    /**
+     * Fills {@code pgWal}, an existing empty directory, with the segment files of {@code recovery.history()} from
+     * {@code start} to {@code recovery.end()}, each named after the generation that
+     * {@link io.spg99.postgres.wal.WalHistory#generationOfSegment} says. What precedes the start in the first segment, and follows
+     * the end in the last one, does not matter. Blocks; is interrupted when the generation is stopped.
+     */
+    void fetch(GenerationSpec spec, Recovery recovery, Lsn start, Path pgWal) throws IOException;
+
+    /** Returns the lineage of {@code recovery}, with the terms from {@code start} on if it lacks them. Blocks. */
+    default WalHistory lineageFrom(GenerationSpec spec, Recovery recovery, Lsn start) throws IOException {
+        return recovery.history();
+    }
+
+    /** Keeps WAL for the timeline's slots. It is empty if this provider never deletes WAL. */
+    default Optional<WalHold> slotHold(GenerationSpec spec) {
+        return Optional.empty();
+    }
+
+    /** WAL that comes in, on threads of its own. For any thread. */
+    interface Following {
+
+        /** Up to here it is in {@code pg_wal}. */
+        Lsn received();
+
+        /** Why nothing comes in any more, and never will: it cannot be written. Empty as long as it can. */
+        Optional<String> failure();
+
+        /** Says how far the quorum has the WAL now, and which Safekeepers serve it. Does not block. */
+        default void expect(Lsn end, List<WalSource> sources) {}
+
+        /** Runs {@code listener} on the stream's thread whenever {@link #received} has grown. */
+        default void onReceived(Runnable listener) {}
+
+        /** Ends it; nothing is written any more when this returns. Blocks for some milliseconds. May be called again. */
+        Lsn stop();
+    }
+
+    /**
+     * Goes on from {@code recovery.end()} with whatever the writer of {@code recovery.parent()} adds and the quorum has, into the
+     * segment files of {@code pgWal}, until told to stop; what the Safekeepers do not serve for a while is asked for again.
+     *
+     * @throws UnsupportedOperationException if there is nobody to follow
+     */
+    default Following follow(GenerationSpec spec, Recovery recovery, Path pgWal) {
+        throw new UnsupportedOperationException("this WAL cannot be followed");
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * What a generation is to be: its database, its profile, the point at which it begins, and the node's settings. The
+ * other packages of a compute share these values.
+ */
+@NullMarked
+package io.spg99.compute.spec;
+
+import org.jspecify.annotations.NullMarked;

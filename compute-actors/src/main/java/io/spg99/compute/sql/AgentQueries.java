@@ -1,0 +1,194 @@
+package io.spg99.compute.sql;
+
+import io.spg99.compute.job.CronExtension;
+import io.spg99.compute.role.ServerRoles;
+import io.spg99.compute.slot.SlotSetup;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.statement.RunningStatement;
+import io.spg99.compute.statement.StatementFigures;
+import io.spg99.compute.statement.StatementWatch;
+import io.spg99.snapshot.retention.WalHold;
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.ForeignPasswords;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The SQL that the agent runs in a generation's server, over its Unix socket. Every method blocks.
+ *
+ * @param pgdata gives the data directory of a generation
+ * @param countsStatements whether servers collect statistics of executed statements
+ */
+public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean countsStatements) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AgentQueries.class);
+
+    /** The timeout of each query about statements. It is short because a stop waits for the last poll. */
+    private static final Duration STATEMENTS_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * The result of one poll of the tenant's statements.
+     *
+     * @param executed  statistics since the previous poll
+     * @param cancelled for each id that was to be cancelled, whether it was
+     */
+    public record Statements(
+            List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
+
+    /** @param subscribed whether a subscription is enabled */
+    public record Logins(LoginReader.Batch batch, boolean subscribed, List<String> subscriptions) {}
+
+    /**
+     * Applies the managed configuration, and restores or removes the logical slots.
+     *
+     * @return false if a part has failed that the next start must try again
+     */
+    public boolean configure(GenerationSpec spec, WriterAddress writer, Optional<WalHold> hold)
+            throws IOException, SQLException {
+        Optional<String> failure = Optional.empty();
+        boolean converted = true;
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT)) {
+            // A role that was just renamed has its old attributes and settings, which only a second pass finds.
+            if (ManagedConfiguration.apply(connection, spec)) {
+                ManagedConfiguration.apply(connection, spec);
+            }
+            LibraryParameters.grant(connection, spec.libraries());
+            if (spec.configured() != spec.wantedVersion()) {
+                if (DatabaseCtype.isOld(connection, spec)) {
+                    DatabaseCtype.renew(spec, socket(writer));
+                }
+                converted = UnloggedTables.convertIfDue(connection, spec, socket(writer));
+                if (spec.isolated()) {
+                    ForeignPasswords.remove(socket(writer), spec.databaseName());
+                }
+                failure = CronExtension.update(socket(writer), spec.databaseName());
+                failure.ifPresent(sqlState -> LOG.warn(
+                        "pg_cron cannot be updated, and the next start tries again: database={} sqlstate={}",
+                        spec.databaseId(),
+                        sqlState));
+            }
+            if (spec.logical()) {
+                SlotSetup.restore(connection, spec.databaseName(), spec.roleName());
+            } else {
+                SlotSetup.remove(connection, spec.roleName(), hold);
+            }
+        }
+        return converted && failure.isEmpty();
+    }
+
+    /** Sets the distance between PostgreSQL's own checkpoints. It writes no WAL. */
+    public void setMaxWalSize(WriterAddress writer, int megabytes) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.ANSWER_LIMIT);
+                Statement statement = connection.createStatement()) {
+            statement.execute("ALTER SYSTEM SET max_wal_size = " + megabytes);
+            statement.execute("SELECT pg_reload_conf()");
+        }
+    }
+
+    /** A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them. */
+    public void checkpoint(WriterAddress writer) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT);
+                Statement statement = connection.createStatement()) {
+            statement.execute("CHECKPOINT");
+            statement.execute("""
+                    DO $$
+                    DECLARE written pg_lsn := pg_current_wal_flush_lsn();
+                    BEGIN
+                        FOR attempt IN 1..100 LOOP
+                            EXIT WHEN (SELECT count(*) FROM pg_stat_get_wal_senders()
+                                       WHERE sync_priority > 0 AND flush_lsn >= written) >= 2;
+                            PERFORM pg_sleep(0.002);
+                        END LOOP;
+                    END $$""");
+        }
+    }
+
+    /** Continues the WAL in the next segment. */
+    public void switchWalSegment(WriterAddress writer) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.WORK_LIMIT);
+                Statement statement = connection.createStatement()) {
+            statement.execute("SELECT pg_switch_wal()");
+        }
+    }
+
+    /** Cancels the statements with the given ids, then reads which statements run and which were executed. */
+    public Statements pollStatements(StatementWatch watch, WriterAddress writer, List<String> cancel)
+            throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer), AgentSession.ANSWER_LIMIT)) {
+            connection.setNetworkTimeout(Runnable::run, (int) STATEMENTS_TIMEOUT.toMillis());
+            Map<String, Boolean> cancelled = new HashMap<>();
+            for (String id : cancel) {
+                cancelled.put(id, watch.cancel(connection, id));
+            }
+            List<RunningStatement> running = watch.running(connection);
+            return new Statements(countsStatements ? watch.executed(connection) : List.of(), running, cancelled);
+        }
+    }
+
+    /** Reads the statistics since the previous poll before the server stops. If that fails, they are lost. */
+    public List<StatementFigures> pollStatementsBeforeStop(StatementWatch watch, WriterAddress writer) {
+        try {
+            return pollStatements(watch, writer, List.of()).executed();
+        } catch (SQLException e) {
+            LOG.info("cannot read the final statement statistics: reason={}", e.toString());
+            return List.of();
+        }
+    }
+
+    /**
+     * Reads the next batch of the server's logins, and starts the workers of enabled subscriptions. Both share a
+     * session, so that a database without subscriptions needs no further one at its wake.
+     *
+     * @param repair whether to first restore the access of an owner role that has locked itself out
+     * @param mayRunWorkers whether the workers may start already
+     */
+    public Logins readLogins(
+            GenerationSpec spec,
+            WriterAddress writer,
+            ServerRoles roles,
+            LoginReader.Position from,
+            boolean repair,
+            boolean mayRunWorkers)
+            throws IOException, SQLException {
+        Path socket = socket(writer);
+        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
+            if (repair && ManagedConfiguration.apply(connection, spec)) {
+                LOG.info("the owner's ability to log in was restored: database={}", spec.databaseId());
+            }
+            LoginReader.Batch batch =
+                    LoginReader.read(connection, pgdata.apply(spec), from, () -> roles.syncChanges(connection, socket));
+            return new Logins(
+                    batch, Subscriptions.runIfEnabled(connection, mayRunWorkers), Subscriptions.attached(connection));
+        }
+    }
+
+    /** Prepares a clean stop: at the next start, sequences continue without a gap and the owner role can log in. */
+    public void settle(GenerationSpec spec, WriterAddress writer, Runnable progress) throws IOException, SQLException {
+        Path socket = socket(writer);
+        StopPreparation.run(spec, socket, pgdata.apply(spec), progress);
+        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
+            ManagedConfiguration.apply(connection, spec);
+        }
+    }
+
+    /** Prepares for a handoff that may come soon. */
+    public FinalCommit prepareFinalCommit(GenerationSpec spec, WriterAddress writer) throws SQLException {
+        return FinalCommit.open(spec, socket(writer), pgdata.apply(spec));
+    }
+
+    private static Path socket(WriterAddress writer) {
+        return writer.socket().orElseThrow();
+    }
+}

@@ -1,9 +1,0 @@
-package io.spg99.lifecycle.catalog;
-
-/** The account's plan does not allow more. The message says what to do and goes to the user. */
-public final class CatalogLimit extends RuntimeException {
-
-    public CatalogLimit(String message) {
-        super(message);
-    }
-}

@@ -1,5 +1,0 @@
-/** Compares the schemas of two databases or moments, as pg_dump prints them. */
-@NullMarked
-package io.spg99.lifecycle.diff;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package io.spg99.lifecycle.job;
-
-/** A job has failed for a reason that its user is told. */
-public final class JobFailure extends RuntimeException {
-
-    public JobFailure(String message) {
-        super(message);
-    }
-}

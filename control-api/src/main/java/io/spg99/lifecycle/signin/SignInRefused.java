@@ -1,9 +1,0 @@
-package io.spg99.lifecycle.signin;
-
-/** A token or a code proves nothing. The message says why, and never quotes it. */
-public final class SignInRefused extends RuntimeException {
-
-    public SignInRefused(String message) {
-        super(message);
-    }
-}

@@ -1,8 +1,0 @@
-/**
- * Copies one table from a temporary branch into its database, under a new name. It reads the system catalogs itself,
- * because pg_dump cannot rename a table, and the bundled PostgreSQL has no pg_dump.
- */
-@NullMarked
-package io.spg99.lifecycle.table;
-
-import org.jspecify.annotations.NullMarked;

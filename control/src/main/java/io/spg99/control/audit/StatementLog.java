@@ -1,0 +1,108 @@
+package io.spg99.control.audit;
+
+import static java.util.concurrent.CompletableFuture.failedStage;
+
+import io.spg99.base.time.ClusterClock;
+import io.spg99.catalog.access.KeyScope;
+import io.spg99.catalog.record.AuditEntry;
+import io.spg99.control.http.ApiError;
+import io.spg99.control.rule.Refused;
+import io.spg99.control.sibling.StatementRefusal;
+import io.spg99.control.sibling.TenantApi.Action;
+import io.spg99.control.sibling.TenantApi.Audited;
+import io.spg99.lifecycle.model.ApiJson;
+import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.view.Operation;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Records the statements of SQL in the audit log and among the events, with the API's names and statuses. */
+public record StatementLog(AuditRecorder audit, OperationLog events) {
+
+    /** The stage fails with a {@link StatementRefusal}. */
+    public <T> CompletionStage<T> record(Audited statement, Supplier<CompletionStage<T>> work) {
+        return work.get()
+                .<CompletionStage<T>>handle((result, failure) -> {
+                    if (failure == null) {
+                        events.add(new Operation(
+                                ClusterClock.now(),
+                                Operation.KIND,
+                                action(statement),
+                                Optional.of(statement.tenant().name()),
+                                database(statement),
+                                statement.actor(),
+                                "api",
+                                List.of(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                List.of()));
+                        return audit.store(entry(statement, Optional.empty()), false)
+                                .thenApply(stored -> result);
+                    }
+                    Throwable cause = Refused.cause(failure);
+                    if (cause instanceof StatementRefusal || cause instanceof SQLException) {
+                        StatementRefusal refusal = StatementRefusal.of(cause);
+                        return refused(
+                                statement,
+                                refusal.sqlState().equals(StatementRefusal.UNAVAILABLE)
+                                        ? ApiError.unavailable("")
+                                        : ApiError.badRequest(""),
+                                refusal);
+                    }
+                    Refused refused = Refused.from(cause);
+                    return refused(statement, ApiError.of(refused), StatementRefusal.of(refused));
+                })
+                .thenCompose(Function.identity());
+    }
+
+    private <T> CompletionStage<T> refused(Audited statement, ApiError error, StatementRefusal refusal) {
+        return audit.store(entry(statement, Optional.of(error)), false).thenCompose(stored -> failedStage(refusal));
+    }
+
+    private static AuditEntry entry(Audited statement, Optional<ApiError> error) {
+        int status = error.map(ApiError::status)
+                .orElse(statement.action() == Action.CREATE ? StatusCodes.CREATED : StatusCodes.OK)
+                .intValue();
+        String result = error.isEmpty()
+                ? AuditEntry.OK
+                : status >= StatusCodes.INTERNAL_SERVER_ERROR.intValue() ? AuditEntry.FAILED : AuditEntry.REFUSED;
+        return new AuditEntry(
+                KeyScope.TENANT,
+                false,
+                Optional.of(statement.tenant().id()),
+                Optional.of(statement.tenant().name()),
+                new AuditEntry.Body(
+                        Optional.of("sql"),
+                        Optional.of(statement.actor()),
+                        "sql",
+                        Optional.empty(),
+                        Optional.empty(),
+                        action(statement),
+                        database(statement).filter(name -> status != StatusCodes.NOT_FOUND.intValue()),
+                        Optional.empty(),
+                        AuditFields.of(ApiJson.MAPPER.valueToTree(statement.fields()), error.isEmpty()),
+                        List.of(),
+                        result,
+                        status,
+                        error.map(ApiError::error),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
+    }
+
+    /** A name that no database can have is not recorded, because it may be a pasted secret. */
+    private static Optional<String> database(Audited statement) {
+        return Optional.of(statement.database()).filter(ObjectName::isValid).map(AuditFields::clean);
+    }
+
+    private static String action(Audited statement) {
+        return statement.action().name().toLowerCase(Locale.ROOT) + "Database";
+    }
+}

@@ -1,0 +1,144 @@
+package io.spg99.control.monitoring;
+
+import io.spg99.base.time.ClusterClock;
+import io.spg99.catalog.access.Permission;
+import io.spg99.catalog.access.TextVisibility;
+import io.spg99.catalog.record.StatementRows;
+import io.spg99.compute.statement.RunningStatement;
+import io.spg99.compute.statement.StatementFigures;
+import io.spg99.control.http.ApiError;
+import io.spg99.control.http.ApiRequest;
+import io.spg99.control.http.PathTargets;
+import io.spg99.control.http.Responses;
+import io.spg99.control.http.Route;
+import io.spg99.control.rule.Refused;
+import io.spg99.gateway.client.PlatformSessions;
+import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.database.StatementsSeen;
+import io.spg99.storage.agent.StoppedBackends;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Shows a database's running statements and statement statistics. A sleeping database is not woken. */
+public record QueryRoutes(PathTargets targets, StatementRows statements, Databases databases) {
+
+    private static final int DEFAULT_LIMIT = 100;
+
+    public List<Route> routes() {
+        String all = "/v2/tenants/{tenant}/dbs/{database}/queries";
+        return List.of(
+                Route.get(all, this::list).query("limit", "since", "until", "platform"),
+                // A key that may stop the database may also cancel a statement.
+                Route.post(all + "/{query}/cancel", this::cancel).needs(Permission.CAN_SCALE));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
+        Optional<Instant> since = request.time("since");
+        Optional<Instant> until = request.time("until");
+        if (since.isPresent() && !since.get().isBefore(until.orElseGet(ClusterClock::now))) {
+            throw ApiError.parameter("since", until.isPresent() ? "must be before \"until\"" : "must be in the past")
+                    .mentioning("until");
+        }
+        boolean ofPlatform = request.flag("platform");
+
+        return targets.database(request)
+                .thenCompose(database -> databases
+                        .look(database.id(), Optional.empty())
+                        .thenCompose(seen -> {
+                            // The look has stored the newest figures, so a period that ends now must be fixed after it.
+                            Optional<StatementRows.Period> period =
+                                    since.or(() -> until).map(any -> statements.period(since, until));
+                            return period.map(wanted -> statements.within(database.id(), wanted, ofPlatform, limit))
+                                    .orElseGet(() -> statements.totals(database.id(), ofPlatform, limit))
+                                    .thenApply(rows -> answer(request.sight(), seen, period, rows, limit));
+                        }));
+    }
+
+    private static HttpResponse answer(
+            TextVisibility sight,
+            StatementsSeen seen,
+            Optional<StatementRows.Period> period,
+            List<StatementRows.Row> rows,
+            int limit) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("awake", seen.awake());
+        json.put(
+                "running",
+                seen.running().stream()
+                        .map(statement -> running(sight, statement))
+                        .toList());
+        json.put("since", period.map(StatementRows.Period::since));
+        json.put("until", period.map(StatementRows.Period::until));
+        json.put(
+                "items",
+                rows.stream().map(row -> item(sight, row, period.isEmpty())).toList());
+        json.put("limit", limit);
+        return Responses.ok(json);
+    }
+
+    private static Map<String, Object> running(TextVisibility sight, RunningStatement statement) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", statement.id());
+        json.put("process", statement.process());
+        json.put("user", statement.user());
+        json.put("application", statement.application());
+        json.put(
+                "platform",
+                PlatformSessions.haveName(statement.application())
+                        || statement.application().equals(StoppedBackends.SCHEDULER));
+        json.put("state", statement.state());
+        json.put("started_at", statement.startedAt());
+        json.put("transaction_started_at", statement.transactionStartedAt());
+        json.put("waits_for", statement.waitsFor());
+        json.put("blocked_by", statement.blockedBy());
+        // A statement that has failed may be no SQL at all, so any of its words may be a value.
+        boolean failed = statement.state().endsWith("(aborted)");
+        json.put("query", failed ? sight.message(statement.text()) : sight.statement(statement.text()));
+        return json;
+    }
+
+    /** PostgreSQL keeps only one maximum for a server's whole run, so a period has none. */
+    private static Map<String, Object> item(TextVisibility sight, StatementRows.Row row, boolean withMaximum) {
+        StatementFigures figures = row.figures();
+        Map<String, Object> json = new LinkedHashMap<>();
+        // Clients that know no whole numbers beyond 2^53 would change it.
+        json.put("id", Long.toString(figures.id()));
+        json.put("calls", figures.calls());
+        json.put("total_ms", rounded(figures.totalMillis()));
+        json.put("mean_ms", rounded(figures.totalMillis() / figures.calls()));
+        if (withMaximum) {
+            json.put("max_ms", rounded(figures.maxMillis()));
+        }
+        json.put("rows", figures.rows());
+        json.put("blocks_read", figures.blocksRead());
+        json.put("blocks_hit", figures.blocksHit());
+        json.put("first_at", row.firstAt());
+        json.put("last_at", row.lastAt());
+        json.put("query", sight.statement(figures.text()));
+        return json;
+    }
+
+    private static double rounded(double millis) {
+        return Math.round(millis * 1000) / 1000.0;
+    }
+
+    private CompletionStage<HttpResponse> cancel(ApiRequest request) {
+        String id = request.path("query");
+        return targets.database(request)
+                .thenCompose(database -> databases.look(database.id(), Optional.of(id)))
+                .thenApply(seen -> {
+                    if (!seen.cancelled()) {
+                        throw Refused.missing(
+                                "query", "this query is not running: GET …/queries lists the running ones");
+                    }
+                    return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
+                });
+    }
+}

@@ -1,0 +1,30 @@
+package io.spg99.control.sibling;
+
+import io.spg99.catalog.tenant.Tenant;
+import io.spg99.control.operation.DatabaseOperations;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Port: the operations and the logs that statements share with the HTTP API. */
+public interface TenantApi {
+
+    enum Action {
+        CREATE,
+        CHANGE,
+        DELETE
+    }
+
+    /**
+     * An entry of the audit log.
+     *
+     * @param actor  stands where the name of an API key would
+     * @param fields the arguments, as the API would name them
+     */
+    record Audited(Action action, String actor, Tenant tenant, String database, Map<String, ?> fields) {}
+
+    /** Runs the work, and records its outcome in the audit log and among the events. */
+    <T> CompletionStage<T> record(Audited request, Supplier<CompletionStage<T>> work);
+
+    DatabaseOperations operations();
+}

@@ -1,0 +1,244 @@
+package io.spg99.harness.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.base.file.FileTree;
+import io.spg99.harness.process.ProcessOutput;
+import io.spg99.harness.process.Program;
+import io.spg99.harness.process.ReservedPorts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+
+/** One window of a real Chromium without a screen, steered by the WebDriver protocol. Whatever is looked for is waited for. */
+public final class Browser implements AutoCloseable {
+
+    /**
+     * The name of a JUnit resource lock. Chromium fails its running requests whenever a link or an address of the machine
+     * changes, so a test that changes one must not run beside a browser.
+     */
+    public static final String HOST_NETWORK = "host-network";
+
+    /** WebDriver's characters for keys that type nothing. */
+    public static final String TAB = "\uE004";
+
+    public static final String ENTER = "\uE007";
+    public static final String ESCAPE = "\uE00C";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** Only a hang reaches it, also on a slow and busy machine. */
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
+
+    /** Visible elements of a selector whose text or label contains some words; the innermost one of the first. */
+    private static final String FIND = "const [css, words] = arguments;"
+            + " return [...document.querySelectorAll(css)].filter(e => e.checkVisibility()"
+            + " && ((e.textContent + ' ' + (e.getAttribute('aria-label') ?? '')).includes(words))).pop() ?? null;";
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final Process driver;
+    private final Path profile;
+    private final String session;
+
+    private Browser(Process driver, Path profile, String address) {
+        this.driver = driver;
+        this.profile = profile;
+        List<String> arguments = new ArrayList<>(List.of(
+                "--headless",
+                "--disable-gpu",
+                // Without a GPU, an animation keeps a processor busy.
+                "--force-prefers-reduced-motion",
+                "--disable-quic",
+                "--no-first-run",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-sync",
+                "--window-size=1280,900",
+                "--user-data-dir=" + profile));
+        if ("root".equals(System.getProperty("user.name"))) {
+            arguments.add("--no-sandbox"); // Chromium does not start as root with it
+        }
+        JsonNode made = call(
+                "POST",
+                address + "/session",
+                Map.of(
+                        "capabilities",
+                        Map.of(
+                                "alwaysMatch",
+                                Map.of(
+                                        "goog:chromeOptions",
+                                        Map.of(
+                                                "args",
+                                                arguments,
+                                                "binary",
+                                                Program.find("chromium")
+                                                        .orElseThrow()
+                                                        .toString()),
+                                        "goog:loggingPrefs",
+                                        Map.of("browser", "ALL")))));
+        this.session = address + "/session/" + made.path("sessionId").asText();
+    }
+
+    /** Whether this machine has what is needed. */
+    public static boolean isInstalled() {
+        return Program.find("chromium").isPresent()
+                && Program.find("chromedriver").isPresent();
+    }
+
+    public static Browser start() throws IOException {
+        Path profile = Files.createTempDirectory("spg99-browser");
+        // With port 0, the driver takes one that is free for IPv6, and exits if that is in use for IPv4.
+        Process driver = new ProcessBuilder(
+                        Program.find("chromedriver").orElseThrow().toString(), "--port=" + ReservedPorts.next())
+                .redirectErrorStream(true)
+                .start();
+        String port = ProcessOutput.of(driver).awaitValue("started successfully on port ", '.', LIMIT);
+        return new Browser(driver, profile, "http://127.0.0.1:" + port);
+    }
+
+    private JsonNode call(String method, String url, Map<String, ?> body) {
+        try {
+            HttpRequest request = HttpRequest.newBuilder(URI.create(url))
+                    .timeout(LIMIT.multipliedBy(2))
+                    .method(
+                            method,
+                            method.equals("POST")
+                                    ? HttpRequest.BodyPublishers.ofString(JSON.writeValueAsString(body))
+                                    : HttpRequest.BodyPublishers.noBody())
+                    .build();
+            HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+            if (response.statusCode() != 200) {
+                throw new IllegalStateException(url + " -> " + response.body());
+            }
+            return JSON.readTree(response.body()).path("value");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    public void open(String url) {
+        call("POST", session + "/url", Map.of("url", url));
+    }
+
+    public JsonNode run(String script, Object... arguments) {
+        return call("POST", session + "/execute/sync", Map.of("script", script, "args", List.of(arguments)));
+    }
+
+    /** Returns the cookies of the open page, also those that its scripts cannot read. */
+    public JsonNode cookies() {
+        return call("GET", session + "/cookie", Map.of());
+    }
+
+    /** Gives the open page cookies that {@link #cookies} has returned. */
+    public void restore(JsonNode cookies) {
+        cookies.forEach(cookie -> call("POST", session + "/cookie", Map.of("cookie", cookie)));
+    }
+
+    /** @param scheme {@code light} or {@code dark} */
+    public void prefer(String scheme) {
+        command(
+                "Emulation.setEmulatedMedia",
+                Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+    }
+
+    /** A command of Chromium's own, of its DevTools protocol. */
+    public void command(String name, Map<String, ?> parameters) {
+        call("POST", session + "/goog/cdp/execute", Map.of("cmd", name, "params", parameters));
+    }
+
+    /** Id of an element of {@code css} that shows {@code words}, as soon as there is one. */
+    private String await(String css, String words) {
+        Instant end = Instant.now().plus(LIMIT);
+        while (Instant.now().isBefore(end)) {
+            JsonNode found = run(FIND, css, words);
+            if (found.has(ELEMENT)) {
+                return found.path(ELEMENT).asText();
+            }
+            LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+        }
+        throw new AssertionError("not shown: " + css + " with '" + words + "' in:\n"
+                + run("return document.body.innerText").asText());
+    }
+
+    public void see(String css, String words) {
+        await(css, words);
+    }
+
+    public boolean shows(String css, String words) {
+        return run(FIND, css, words).has(ELEMENT);
+    }
+
+    public String text(String css) {
+        String element = await(css, "");
+        return call("GET", session + "/element/" + element + "/text", Map.of()).asText();
+    }
+
+    /** As a user does it: what something else covers cannot be clicked. Tried again, since pages draw themselves anew. */
+    public void click(String css, String words) {
+        Instant end = Instant.now().plus(LIMIT);
+        while (true) {
+            try {
+                call("POST", session + "/element/" + await(css, words) + "/click", Map.of());
+                return;
+            } catch (IllegalStateException e) {
+                if (Instant.now().isAfter(end)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    public void write(String css, String text) {
+        String element = session + "/element/" + await(css, "");
+        call("POST", element + "/clear", Map.of());
+        call("POST", element + "/value", Map.of("text", text));
+    }
+
+    /** Presses one key after the other, wherever the focus is. */
+    public void press(String keys) {
+        List<Map<String, String>> actions = new ArrayList<>();
+        keys.codePoints().mapToObj(Character::toString).forEach(key -> {
+            actions.add(Map.of("type", "keyDown", "value", key));
+            actions.add(Map.of("type", "keyUp", "value", key));
+        });
+        call(
+                "POST",
+                session + "/actions",
+                Map.of("actions", List.of(Map.of("type", "key", "id", "keyboard", "actions", actions))));
+    }
+
+    /** What the browser complained about since the last time: scripts that failed, and what the content policy forbade. */
+    public List<String> complaints() {
+        List<String> complaints = new ArrayList<>();
+        call("POST", session + "/se/log", Map.of("type", "browser")).forEach(entry -> {
+            if (entry.path("level").asText().equals("SEVERE")) {
+                complaints.add(entry.path("message").asText());
+            }
+        });
+        return complaints;
+    }
+
+    @Override
+    public void close() throws IOException {
+        call("DELETE", session, Map.of());
+        driver.destroy();
+        driver.onExit().join();
+        FileTree.delete(profile);
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.spg99.lifecycle.database;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,21 @@
+package io.spg99.tests.cluster.bench;
+
+import io.spg99.testrules.Slow;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The benchmarks of branches, templates, replicas and imports. */
+@Slow.Cluster
+class CopyBenchmarksIT {
+
+    static Stream<SmallestForm> forms() {
+        return SmallestForm.of(SmallestForm.Subject.COPIES);
+    }
+
+    @ParameterizedTest
+    @MethodSource("forms")
+    void theSmallestFormPrintsItsFigures(SmallestForm form) throws Exception {
+        BenchProcess.assertPrintsItsFigures(form);
+    }
+}

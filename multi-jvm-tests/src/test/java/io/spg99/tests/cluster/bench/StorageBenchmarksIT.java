@@ -1,0 +1,21 @@
+package io.spg99.tests.cluster.bench;
+
+import io.spg99.testrules.Slow;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The benchmarks of reads, snapshots and object storage. */
+@Slow.Cluster
+class StorageBenchmarksIT {
+
+    static Stream<SmallestForm> forms() {
+        return SmallestForm.of(SmallestForm.Subject.STORAGE);
+    }
+
+    @ParameterizedTest
+    @MethodSource("forms")
+    void theSmallestFormPrintsItsFigures(SmallestForm form) throws Exception {
+        BenchProcess.assertPrintsItsFigures(form);
+    }
+}

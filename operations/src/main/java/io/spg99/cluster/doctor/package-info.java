@@ -1,5 +1,0 @@
-/** The checks of {@code spg99 doctor}. They leave nothing behind, and can run beside a node. */
-@NullMarked
-package io.spg99.cluster.doctor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** PostgreSQL's frontend/backend protocol 3, pure: bytes in, messages or verdicts out. No I/O, no channels. */
-@NullMarked
-package io.spg99.gateway.wire;
-
-import org.jspecify.annotations.NullMarked;

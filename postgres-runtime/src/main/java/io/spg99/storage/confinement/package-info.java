@@ -1,5 +1,0 @@
-/** Keeps the PostgreSQL servers of one machine, which share a system user, away from each other and from the node. */
-@NullMarked
-package io.spg99.storage.confinement;
-
-import org.jspecify.annotations.NullMarked;

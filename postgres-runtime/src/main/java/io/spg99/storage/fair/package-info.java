@@ -1,5 +1,0 @@
-/** Queues in which tenants take turns, and then the databases of each tenant. */
-@NullMarked
-package io.spg99.storage.fair;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What a program can know of the machine that it runs on. */
-@NullMarked
-package io.spg99.storage.machine;
-
-import org.jspecify.annotations.NullMarked;

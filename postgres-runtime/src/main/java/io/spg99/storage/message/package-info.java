@@ -1,5 +1,0 @@
-/** Keeps messages between nodes below the size at which Pekko drops them. */
-@NullMarked
-package io.spg99.storage.message;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package io.spg99.storage.thread;
-
-import java.io.IOException;
-
-/** Blocking work that returns a value, or fails with an {@link IOException}. */
-@FunctionalInterface
-public interface IoSupplier<T> {
-    T get() throws IOException;
-}

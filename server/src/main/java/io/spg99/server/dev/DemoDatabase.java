@@ -1,0 +1,136 @@
+package io.spg99.server.dev;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.base.input.UserError;
+import io.spg99.catalog.secret.Credentials;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/** The database that a new user finds ready, made the way a user makes one: through the API. */
+final class DemoDatabase {
+
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final int COMMITS_PER_ROUND = 42;
+    private static final int CREATED = 201;
+    private static final int ACCEPTED = 202;
+    private static final int NOT_FOUND = 404;
+    private static final int CONFLICT = 409;
+    private static final int OK = 200;
+    private static final int UNAVAILABLE = 503;
+
+    private static final Duration ASK_AGAIN = Duration.ofMillis(100);
+
+    private final HttpClient http;
+    private final String url;
+    private final String key;
+
+    private DemoDatabase(HttpClient http, String url, String key) {
+        this.http = http;
+        this.url = url;
+        this.key = key;
+    }
+
+    /** Makes tenant and database unless they are there. */
+    static void make(String url, String key, String tenant, FirstDatabase first) throws IOException {
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            DemoDatabase demo = new DemoDatabase(http, url, key);
+            demo.post("/v2/tenants", tenant, "");
+            // In the postgres image, SQL has created this database, so tools may drop it, and it has the server's
+            // roles.
+            demo.post(
+                    "/v2/tenants/" + tenant + "/dbs",
+                    first.name(),
+                    first.login().isPresent() ? ",\"sql_managed\":true,\"shared_roles\":true" : "");
+        }
+    }
+
+    /** Gives the database an idle timeout, if it is there. */
+    static void setIdleTimeout(String url, String key, String tenant, String database, String timeout)
+            throws IOException {
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            DemoDatabase demo = new DemoDatabase(http, url, key);
+            String path = "/v2/tenants/" + tenant + "/dbs/" + database;
+            demo.call("PATCH", path, "{\"idle_timeout\":\"" + timeout + "\"}", OK, NOT_FOUND);
+        }
+    }
+
+    /** Commits through the whole chain many times, then stops and wakes a database {@code rounds} times. */
+    static void train(
+            String url, String key, Credentials login, String gateway, String tenant, String database, int rounds)
+            throws IOException {
+        String jdbcUrl =
+                "jdbc:postgresql://" + gateway + "/" + database + "?sslmode=require&socketTimeout=" + LIMIT.toSeconds();
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            DemoDatabase demo = new DemoDatabase(http, url, key);
+            String path = "/v2/tenants/" + tenant + "/dbs/" + database;
+            try (Connection connection = DriverManager.getConnection(jdbcUrl, login.pgUser(), login.password());
+                    PreparedStatement commit = connection.prepareStatement("SELECT pg_current_xact_id()")) {
+                for (int i = 0; i < rounds * COMMITS_PER_ROUND; i++) {
+                    commit.execute();
+                }
+            }
+            for (int round = 0; round < rounds; round++) {
+                try (Connection connection = DriverManager.getConnection(jdbcUrl, login.pgUser(), login.password());
+                        Statement statement = connection.createStatement()) {
+                    statement.execute("SELECT count(*) FROM pg_class");
+                }
+                demo.call("POST", path + "/stop", "", ACCEPTED);
+                while (!demo.call("GET", path, "", OK).path("state").asText().equals("stopped")) {
+                    LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+                }
+            }
+        } catch (SQLException e) {
+            throw new IOException("the demo database cannot be used: " + e.getMessage(), e);
+        }
+    }
+
+    private void post(String path, String name, String moreFields) throws IOException {
+        JsonNode answer = call("POST", path, "{\"name\":\"" + name + "\"" + moreFields + "}", CREATED, CONFLICT);
+        // A conflict can also mean that the default version of PostgreSQL is not installed.
+        if (!answer.has("id")
+                && !call("GET", path + "/" + name, "", OK, NOT_FOUND).has("id")) {
+            throw new UserError(
+                    "cannot create " + name + ": " + answer.findPath("message").asText());
+        }
+    }
+
+    private JsonNode call(String method, String path, String body, int... expected) throws IOException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url + path))
+                .timeout(LIMIT)
+                .header("Authorization", "Bearer " + key)
+                .header("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        try {
+            long end = System.nanoTime() + LIMIT.toNanos();
+            HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+            // On a busy machine the first answers take longer than the API waits. All that is asked here may be asked
+            // again.
+            while (response.statusCode() == UNAVAILABLE && System.nanoTime() < end) {
+                LockSupport.parkNanos(ASK_AGAIN.toNanos());
+                response = http.send(request, HttpResponse.BodyHandlers.ofString());
+            }
+            for (int status : expected) {
+                if (response.statusCode() == status) {
+                    return new ObjectMapper().readTree(response.body());
+                }
+            }
+            throw new IOException(
+                    "%s %s answered %d: %s".formatted(method, path, response.statusCode(), response.body()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.spg99.snapshot;
+
+import io.spg99.base.thread.Parallel;
+import io.spg99.postgres.PgWalDirectory;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.readthrough.BlockRange;
+import io.spg99.snapshot.readthrough.ReadThrough;
+import io.spg99.snapshot.readthrough.RelationFile;
+import io.spg99.snapshot.readthrough.WalBlocks;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches what recovery will read, before PostgreSQL asks: the WAL says which blocks these are. PostgreSQL itself looks ahead a few hundred
+ * blocks, in the order of the WAL, which is any order to the layers: so all eight blocks that are compressed together would have to be
+ * written for the sake of one, or be decompressed again for each.
+ */
+public final class RecoveryReadAhead {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryReadAhead.class);
+
+    /** Up to this many bytes of WAL, a search for the changed blocks takes longer than it saves. */
+    public static final long LITTLE_WAL = 128 << 10;
+
+    private RecoveryReadAhead() {}
+
+    /**
+     * Does not block. What cannot be had is fetched when PostgreSQL reads it.
+     *
+     * @param snapshot what {@code agent} reads
+     * @param wal      where recovery finds it; where a file of it is gone meanwhile, that is all
+     * @param redo     where recovery begins
+     * @param most     bytes to be fetched
+     * @param blocking runs what blocks
+     */
+    public static void start(
+            SnapshotReader snapshot, ReadThrough agent, PgWalDirectory wal, Lsn redo, long most, Executor blocking) {
+        if (wal.end().minus(redo) > LITTLE_WAL) {
+            blocking.execute(() -> run(snapshot, agent, () -> WalBlocks.read(wal, redo), most));
+        }
+    }
+
+    /** Does the same for a caller that has the result of {@link WalBlocks#read} already. */
+    public static void start(
+            SnapshotReader snapshot,
+            ReadThrough agent,
+            Map<RelationFile, BitSet> blocks,
+            long most,
+            Executor blocking) {
+        blocking.execute(() -> run(snapshot, agent, () -> blocks, most));
+    }
+
+    /** Joins each block with those that follow it in its file, so that one call writes them. */
+    static List<BlockRange> joined(List<BlockRange> blocks) {
+        List<BlockRange> ranges = new ArrayList<>();
+        for (BlockRange next : blocks) {
+            BlockRange last = ranges.isEmpty() ? null : ranges.getLast();
+            if (last != null
+                    && last.first() + last.count() == next.first()
+                    && last.file().equals(next.file())) {
+                ranges.set(ranges.size() - 1, new BlockRange(last.file(), last.first(), last.count() + next.count()));
+            } else {
+                ranges.add(next);
+            }
+        }
+        return ranges;
+    }
+
+    private static void run(
+            SnapshotReader snapshot, ReadThrough agent, Parallel.Task<Map<RelationFile, BitSet>> read, long most) {
+        TimelineId timeline = snapshot.manifest().timeline();
+        try {
+            List<BlockRange> blocks = snapshot.inOrder(read.call());
+            long bounded = Math.min(blocks.size(), most / RelationFile.BLOCK);
+            agent.foresee(joined(blocks.subList(0, (int) bounded))).exceptionally(e -> {
+                LOG.debug("what recovery reads could not be fetched ahead: timeline={}", timeline, e);
+                return null;
+            });
+        } catch (IOException | UncheckedIOException e) {
+            LOG.debug("WAL cannot be read ahead: timeline={}", timeline, e);
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** The Pageserver's disk cache of object storage. See docs/internals/read-through.md. */
-@NullMarked
-package io.spg99.nodes.pageserver.cache;
-
-import org.jspecify.annotations.NullMarked;

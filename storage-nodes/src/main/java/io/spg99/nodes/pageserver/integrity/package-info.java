@@ -1,5 +1,0 @@
-/** Verifies the objects that a database needs, and rebuilds the damaged ones. All methods block. */
-@NullMarked
-package io.spg99.nodes.pageserver.integrity;
-
-import org.jspecify.annotations.NullMarked;

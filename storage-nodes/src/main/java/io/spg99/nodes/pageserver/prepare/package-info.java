@@ -1,5 +1,0 @@
-/** Masks or empties a branch in the private server of its seal, before the new timeline exists. */
-@NullMarked
-package io.spg99.nodes.pageserver.prepare;
-
-import org.jspecify.annotations.NullMarked;

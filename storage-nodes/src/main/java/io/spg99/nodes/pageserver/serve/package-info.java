@@ -1,5 +1,0 @@
-/** The page service, through which computes read the Pageserver's cache. */
-@NullMarked
-package io.spg99.nodes.pageserver.serve;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What the Safekeeper and the Pageserver share in keeping an actor for each timeline. */
-@NullMarked
-package io.spg99.nodes.timeline;
-
-import org.jspecify.annotations.NullMarked;

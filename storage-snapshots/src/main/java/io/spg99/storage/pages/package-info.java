@@ -1,8 +1,0 @@
-/**
- * How a compute reads a timeline's objects when object storage is far away: from the page service of a Pageserver, or
- * else from the bucket. See docs/internals/read-through.md.
- */
-@NullMarked
-package io.spg99.storage.pages;
-
-import org.jspecify.annotations.NullMarked;

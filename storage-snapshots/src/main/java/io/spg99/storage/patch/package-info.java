@@ -1,5 +1,0 @@
-/** Patches, which describe a block by its difference from an earlier version. They know nothing of snapshots. */
-@NullMarked
-package io.spg99.storage.patch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What holds for the tests of every module. docs/internals/testing.md describes the tiers. */
-@NullMarked
-package io.spg99.testing.rules;
-
-import org.jspecify.annotations.NullMarked;

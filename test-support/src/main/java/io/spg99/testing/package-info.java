@@ -1,5 +1,0 @@
-/** Fixtures that the tests of several modules share. No package and no node contains them. */
-@NullMarked
-package io.spg99.testing;
-
-import org.jspecify.annotations.NullMarked;

@@ -19,27 +19,27 @@ final class SnapshotCollection<M> {
     private final RedoPool workers;
     private final TimerScheduler<M> timers;
     private final M due;
-    private final Duration wait;
+    private final Duration minimumAge;
 
     private Optional<RedoRun<Boolean>> running = Optional.empty();
 
     /**
      * @param work deletes, and returns whether more will be old enough later
      * @param due the actor gets this message when it should {@link #start} a collection
-     * @param wait what a snapshot replaces is old enough after this time
+     * @param minimumAge what a snapshot replaces is old enough after this time
      */
-    SnapshotCollection(Callable<Boolean> work, RedoPool workers, TimerScheduler<M> timers, M due, Duration wait) {
+    SnapshotCollection(Callable<Boolean> work, RedoPool workers, TimerScheduler<M> timers, M due, Duration minimumAge) {
         this.work = work;
         this.workers = workers;
         this.timers = timers;
         this.due = due;
-        this.wait = wait;
+        this.minimumAge = minimumAge;
     }
 
     /** Plans a collection, but does not put off one that is planned already. */
     void plan() {
         if (!isPlanned()) {
-            timers.startSingleTimer(due, due, wait);
+            timers.startSingleTimer(due, due, minimumAge);
         }
     }
 

@@ -46,7 +46,7 @@ final class Admission {
         if (spec.urgency() == Urgency.LOST_WRITER) {
             return StartQueue.Kind.LOST_WRITER;
         }
-        return spec.isForJobs() ? StartQueue.Kind.BACKGROUND : StartQueue.Kind.CUSTOMER;
+        return spec.wakesForJobs() ? StartQueue.Kind.BACKGROUND : StartQueue.Kind.CUSTOMER;
     }
 
     /** Returns true if the generation may start now. Otherwise it gets {@link InternalCommand.Admitted} later. */

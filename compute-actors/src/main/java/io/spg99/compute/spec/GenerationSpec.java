@@ -161,7 +161,7 @@ public record GenerationSpec(
         return writer.isPresent();
     }
 
-    public boolean isForJobs() {
+    public boolean wakesForJobs() {
         return wantedSince.filter(FOR_JOBS::equals).isPresent();
     }
 

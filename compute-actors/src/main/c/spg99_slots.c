@@ -1,6 +1,6 @@
 /*
  * Logical replication out of a database. Only servers with wal_level = logical load this library.
- * docs/internals/slots.md has the rules.
+ * docs/internals/wal-protocol.md#logical-slots has the rules.
  *
  * This file admits consumers, which are the connections with replication=database. The other parts are in the
  * directory spg99_slots:

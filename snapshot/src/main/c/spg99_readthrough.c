@@ -6,7 +6,7 @@
  * has written that block into the file. A write of a whole block needs no fetch. New relation files are added to the
  * map, so that the agent can evict their blocks once a snapshot has them. The map also lists segments of pg_xact and
  * pg_multixact (SLRUs), but new ones are not added. All other calls go to the C library.
- * docs/internals/read-through.md describes the design.
+ * docs/internals/storage.md describes the design.
  *
  * PostgreSQL's processes have one thread each, and their signal handlers do no file I/O. So the library's variables
  * need no locks, and fork copies them together with the descriptors. State that processes share is in the map, and

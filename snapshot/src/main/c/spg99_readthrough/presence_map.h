@@ -1,5 +1,5 @@
 /*
- * The format of the presence map, which docs/internals/read-through.md describes. The agent reads and writes the same
+ * The format of the presence map, which docs/internals/storage.md describes. The agent reads and writes the same
  * file through io.spg99.snapshot.readthrough.PresenceMap.
  */
 #ifndef SPG99_PRESENCE_MAP_H

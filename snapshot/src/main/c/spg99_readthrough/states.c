@@ -1,4 +1,4 @@
-/* Reads and changes the states of blocks. docs/internals/read-through.md lists the transitions. */
+/* Reads and changes the states of blocks. docs/internals/storage.md lists the transitions. */
 #include <errno.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Rules H1 to H4 under many orders of events; see docs/internals/simulation.md. */
+/** Rules H1 to H4 under many orders of events; see docs/internals/testing.md#simulations. */
 class HistorySimulationTest {
 
     @BeforeAll

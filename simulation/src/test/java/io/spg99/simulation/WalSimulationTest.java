@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rules W1 to W6 under many orders of events; see docs/internals/simulation.md. */
+/** Rules W1 to W6 under many orders of events; see docs/internals/testing.md#simulations. */
 class WalSimulationTest {
 
-    /** Some deliberate bugs of docs/internals/simulation.md need thousands of seeds. */
+    /** Some deliberate bugs of docs/internals/testing.md#simulations need thousands of seeds. */
     private static final long SEEDS = Long.getLong("spg99.wal.seeds", 5_000);
 
     @BeforeAll

@@ -26,7 +26,8 @@ public final class WakePhases {
     }
 
     public static void print(Map<String, double[]> before, Map<String, double[]> after) {
-        System.out.printf("%nwhere our time goes, mean ms (phases overlap; see docs/internals/read-through.md)%n");
+        System.out.printf(
+                "%nwhere our time goes, mean ms (phases overlap; see docs/internals/lifecycle.md#the-phases-of-a-wake)%n");
         after.forEach((phase, now) -> {
             double[] then = before.getOrDefault(phase, new double[2]);
             if (now[1] > then[1]) {

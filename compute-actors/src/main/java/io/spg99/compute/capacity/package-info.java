@@ -1,4 +1,4 @@
-/** Admits the servers of a compute node by its memory. See {@code docs/internals/capacity.md}. */
+/** Admits the servers of a compute node by its memory. See {@code docs/internals/lifecycle.md#admission-by-memory}. */
 @NullMarked
 package io.spg99.compute.capacity;
 

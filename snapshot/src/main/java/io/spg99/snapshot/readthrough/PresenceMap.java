@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 
 /**
  * Which blocks of which files are on the local disk: a file that the agent and all processes of one PostgreSQL server have
- * mapped, and change by compare-and-swap. docs/internals/read-through.md describes it. The library declares the same
+ * mapped, and change by compare-and-swap. docs/internals/storage.md describes it. The library declares the same
  * format in spg99_readthrough/presence_map.h.
  *
  * <pre>

@@ -20,7 +20,7 @@ import java.util.function.ToIntFunction;
 
 /**
  * The agent of one data directory: it fetches the blocks that PostgreSQL's processes ask for, and writes them into
- * their files. docs/internals/read-through.md describes the design. Any thread may call it.
+ * their files. docs/internals/storage.md describes the design. Any thread may call it.
  *
  * <p>This class prepares the directory and connects the parts:
  *

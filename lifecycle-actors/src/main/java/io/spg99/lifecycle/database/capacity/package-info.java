@@ -1,4 +1,4 @@
-/** What a Database actor does when compute nodes lack memory. See {@code docs/internals/capacity.md}. */
+/** What a Database actor does when compute nodes lack memory. See {@code docs/internals/lifecycle.md#admission-by-memory}. */
 @NullMarked
 package io.spg99.lifecycle.database.capacity;
 

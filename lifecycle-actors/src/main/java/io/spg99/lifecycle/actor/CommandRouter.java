@@ -339,7 +339,9 @@ record CommandRouter(
         return parts.historyEvents.staysToArchive(database) ? effects.none() : effects.stop();
     }
 
-    /** Leaving the node, a restore, a restart and a handoff freeze the pools. */
+    /**
+     * Passes on an answer to a freeze. The pools are frozen for leaving the node, a restore, a restart or a handoff.
+     */
     private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
         parts.restarting.onDrained(database);
         if (parts.restoration.isDraining(database)) {

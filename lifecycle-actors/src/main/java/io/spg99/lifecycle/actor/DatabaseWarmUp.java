@@ -39,7 +39,7 @@ public final class DatabaseWarmUp {
 
     private DatabaseWarmUp() {}
 
-    /** The result never fails, because a node works without this, only more slowly at first. */
+    /** The result never fails, because the node also works without a warm-up. Its first requests are then slower. */
     public static CompletionStage<Done> run(ActorSystem<?> system, DatabaseServices services, Executor blocking) {
         ActorRef<ActorRef<Done>> writer = Supervisor.of(system)
                 .spawn(new OneEvent(services.workerId()), "warm-up-journal", OnFailure.RESTART_UNTIL_DONE);

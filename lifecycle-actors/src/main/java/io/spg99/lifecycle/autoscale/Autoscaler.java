@@ -12,21 +12,22 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Decides the profile of a database. Up fast, when a load has lasted for seconds, over as many profiles as it takes; down
- * slowly, one profile at a time, when everything of the last minutes would have fitted into the smaller one with room to spare.
- * Between the two nothing happens, so that a load that has just caused a step never causes the one back.
+ * Decides the profile of a database. It scales up fast, by as many profiles as needed, when a load has lasted for
+ * seconds. It scales down slowly, one profile at a time, when the load of the last minutes would have fitted into the
+ * smaller profile with room to spare. Nothing happens between these thresholds, so a load that has caused a step never
+ * causes the step back.
  */
 public final class Autoscaler {
 
-    /** From small to large. */
+    /** The profiles, from small to large. */
     private static final List<Profile> SIZES = List.of(Profile.values());
 
-    /** Fewer samples in a window than this share of its seconds mean that it was not watched. */
+    /** A window counts as watched only if at least this share of its seconds has a sample. */
     private static final double SEEN = 0.6;
 
     /**
-     * @param profile     another than the current one, or empty
-     * @param explanation for people
+     * @param profile the new profile, or empty to keep the current one
+     * @param explanation the reason, as users see it
      */
     public record Decision(Optional<Profile> profile, String explanation) {}
 
@@ -61,9 +62,9 @@ public final class Autoscaler {
     private Autoscaler() {}
 
     /**
-     * @param capacity of a profile
-     * @param current profile of the writer
-     * @param samples of this writer, oldest first, one a second
+     * @param capacity returns the capacity of a profile
+     * @param current the writer's profile
+     * @param samples the writer's samples, one per second, oldest first
      * @param cacheCanGrow whether a profile up to {@code max_profile} has a larger cache than the current one
      */
     public static Decision decide(
@@ -148,7 +149,7 @@ public final class Autoscaler {
         return fits ? to(smaller, "load " + load) : stay("load " + load + ": " + current + " fits");
     }
 
-    /** The profile that is {@code steps} larger, or smaller. */
+    /** Returns the profile that is {@code steps} larger, or smaller for a negative number. */
     private static Profile beside(Profile profile, int steps) {
         return SIZES.get(SIZES.indexOf(profile) + steps);
     }
@@ -166,7 +167,10 @@ public final class Autoscaler {
         return samples.stream().filter(sample -> sample.at().isAfter(from)).toList();
     }
 
-    /** There must be samples all along, and an older one: a writer is not judged by its first seconds alone. */
+    /**
+     * Requires samples throughout the window and an older one, so that a writer is not judged by its first seconds
+     * alone.
+     */
     private static boolean isWatched(List<LoadSample> window, Duration length) {
         return window.size() >= Math.max(2, SEEN * length.toSeconds())
                 && Duration.between(window.getFirst().at(), window.getLast().at())
@@ -188,7 +192,7 @@ public final class Autoscaler {
         return sorted[(sorted.length - 1) / 2];
     }
 
-    /** The highest load over any {@code length}: what would have caused a step up. */
+    /** Returns the highest load over any period of {@code length}, which is the load that could cause a step up. */
     private static Use busiest(List<LoadSample> window, Duration length) {
         Use most = new Use(0, 0);
         int from = 0;

@@ -4,14 +4,14 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 
 /**
- * How the autoscaler decides; see {@code spg99.lifecycle.autoscaler} in reference.conf.
+ * The thresholds of the autoscaler; see {@code spg99.lifecycle.autoscaler} in reference.conf.
  *
- * @param upAfter    a load must have lasted this long before a larger profile is chosen
- * @param upAt       share of the profile's processors, or memory, above which a writer is short of them
- * @param roomAt     share of the next profile's that the load may take up at most, when it is chosen
- * @param downAfter  a writer must have been idle enough for this long before a smaller profile is chosen
- * @param downAt     share of the smaller profile's below which the load must have stayed
- * @param missesAt   blocks a second that reads wait for, above which a full cache is too small
+ * @param upAfter how long a load must last before a larger profile is chosen
+ * @param upAt the share of the profile's CPU or memory above which a writer needs a larger profile
+ * @param roomAt the largest share of the new profile that the load may take up
+ * @param downAfter how long the load must stay low before a smaller profile is chosen
+ * @param downAt the share of the smaller profile below which the load must stay
+ * @param missesAt the cache misses per second above which a full cache is too small
  */
 public record AutoscalerSettings(
         Duration upAfter, double upAt, double roomAt, Duration downAfter, double downAt, double missesAt) {

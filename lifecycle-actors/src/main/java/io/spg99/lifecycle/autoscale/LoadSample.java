@@ -3,12 +3,13 @@ package io.spg99.lifecycle.autoscale;
 import java.time.Instant;
 
 /**
- * What a writer used up to {@code at}, since the sample before.
+ * The resources that a writer used between the previous sample and {@code at}.
  *
- * @param cpus     processors, on average, with those that its node has withheld
- * @param memoryMb memory of its processes, in MB, without what they share
- * @param waiting  clients that waited for a server connection, when that was last heard
- * @param misses   blocks a second that reads waited for while the cache gave others back: it is too small for what is read
+ * @param cpus the average number of CPUs, including those that its node has withheld
+ * @param memoryMb the memory of its processes in MB, without shared memory
+ * @param waiting the clients that waited for a server connection, as last reported
+ * @param misses the blocks per second that reads waited for while the cache evicted others, which shows that the cache
+ *     is too small
  * @param outOfMemory whether a statement failed for lack of memory
  */
 public record LoadSample(Instant at, double cpus, double memoryMb, int waiting, double misses, boolean outOfMemory) {}

@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.autoscale;
 
 /**
- * What a profile offers.
+ * The resources of a profile.
  *
- * @param cpus     processors
- * @param memoryMb memory for the processes, in MB: what {@code shared_buffers} leaves of it
+ * @param cpus the number of CPUs
+ * @param memoryMb the memory for the processes in MB, without {@code shared_buffers}
  */
 public record ProfileCapacity(double cpus, double memoryMb) {}

@@ -1,4 +1,7 @@
-/** Which profile a database should have: a pure function of what its writer used and what its owner allows. */
+/**
+ * Decides which profile a database should have. The decision is a pure function of the writer's load and the owner's
+ * limits.
+ */
 @NullMarked
 package io.spg99.lifecycle.autoscale;
 

@@ -86,7 +86,7 @@ public final class Database {
     public record Start(boolean subscribed, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
-    /** The catalog's time of the next scheduled job has come; answered at once. */
+    /** Says that the next scheduled job is due by the catalog's time; answered at once. */
     public record JobsDue(Instant since, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
@@ -103,7 +103,9 @@ public final class Database {
     /** Ends all sessions, also the pooled ones that outlive a stop, and stops the writer; answered at once. */
     public record Disconnect(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
-    /** @param size empty to leave it as it is */
+    /**
+     * @param size the new size, or empty to keep the current one
+     */
     public record Change(Tunables tunables, Optional<Profile> size, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 

@@ -101,7 +101,7 @@ public interface DatabaseCatalog {
         return CompletableFuture.completedStage(Done.getInstance());
     }
 
-    /** The same for a poll that has failed. The database is woken less often while that goes on. */
+    /** Like {@link #nextJob}, for a poll that has failed. The database is woken less often while polls fail. */
     default CompletionStage<Done> jobsUnreadable(String databaseId, int generation, long report) {
         return CompletableFuture.completedStage(Done.getInstance());
     }
@@ -131,7 +131,10 @@ public interface DatabaseCatalog {
         return CompletableFuture.completedStage(List.of());
     }
 
-    /** Returns the same by the roles' IDs. It is empty for a branch with a password of its own, whose roles are all its own. */
+    /**
+     * Returns the shared logins by their roles' IDs. It is empty for a branch with a password of its own, whose roles
+     * are all its own.
+     */
     default CompletionStage<Optional<Map<String, GenerationEvent.Login>>> sharedLoginsByIdOf(String databaseId) {
         return CompletableFuture.completedStage(Optional.empty());
     }

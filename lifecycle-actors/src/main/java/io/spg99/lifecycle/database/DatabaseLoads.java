@@ -31,7 +31,9 @@ public final class DatabaseLoads {
     /** An idle writer reports every 10 seconds. The load of one that has stopped reporting is unknown. */
     private static final Duration LIFETIME = Duration.ofSeconds(30);
 
-    /** @param node runs the writer */
+    /**
+     * @param node the node that runs the writer
+     */
     private record Entry(String databaseId, String node, CurrentLoad load, Instant at) {
 
         boolean isCurrent(Instant now) {
@@ -142,13 +144,17 @@ public final class DatabaseLoads {
             this.databaseId = databaseId;
         }
 
-        /** @param node runs the writer */
+        /**
+         * @param node the node that runs the writer
+         */
         public void add(GenerationEvent.Load report, String node, Instant now) {
             recent = recent.with(report, now);
             publish(node, now);
         }
 
-        /** @param heldBack why a read replica gets less than it wants; the writer's own reason comes first */
+        /**
+         * @param heldBack why a read replica gets fewer resources than it wants; the writer's own reason comes first
+         */
         public void onReplicas(Optional<String> heldBack) {
             replicaHeldBack = heldBack;
             Optional.ofNullable(entries.get(this)).ifPresent(last -> publish(last.node(), last.at()));

@@ -43,7 +43,7 @@ public sealed interface DatabaseReply extends LifecycleMessage {
         }
     }
 
-    /** The state forbids it; the caller must change something first. */
+    /** The database's state forbids the request. The caller must change something first. */
     record Conflict(String message) implements DatabaseReply {
         public Conflict {
             message = MessageBounds.text(message);

@@ -78,7 +78,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         }
     }
 
-    /** Deleted. */
+    /** The database was deleted. */
     record Gone() implements DatabaseState {
         @Override
         public Lifecycle lifecycle() {
@@ -123,7 +123,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DuePoint> duePoint)
             implements DatabaseState {
 
-        /** Asleep, with a timeline that exists already. */
+        /** Returns a sleeping database whose timeline exists already. */
         public static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
             return first(Lifecycle.STOPPED, spec, Optional.of(BaseMade.of(base, at)), generation, at);
         }
@@ -228,7 +228,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     || !GenerationSpec.hasLibraries(configured, wanted.libraries());
         }
 
-        /** Larger than that of any generation before, candidates and standbys included. */
+        /** Returns a number above that of every earlier generation, including candidates and standbys. */
         public int nextGeneration() {
             return Math.max(lastWriting(), scaling().standby()) + 1;
         }
@@ -238,12 +238,12 @@ public sealed interface DatabaseState extends LifecycleMessage {
             return Math.max(generation, scaling().candidate());
         }
 
-        /** Where the timeline begins; empty until that was decided. */
+        /** Returns where the timeline begins, or empty until that is decided. */
         public Optional<Base> begin() {
             return base.map(made -> made.of(spec.timeline()));
         }
 
-        /** The same of a database that has left CREATING. */
+        /** Returns where the timeline begins. The database must have left CREATING. */
         public Base made() {
             return begin().orElseThrow(() -> new IllegalStateException(
                     "a database has its base once it was created: database=" + spec.databaseId()));
@@ -454,7 +454,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         }
     }
 
-    /** An {@link Existing} that is being made of another one. */
+    /** A mutable copy from which the next {@link Existing} is built. */
     final class Draft {
         private final Instant createdAt;
         private Lifecycle lifecycle;

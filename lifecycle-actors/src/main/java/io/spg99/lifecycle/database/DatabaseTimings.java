@@ -7,19 +7,19 @@ import java.time.Duration;
 /**
  * The time limits and counts of a Database actor; see {@code spg99.lifecycle.database} in reference.conf.
  *
- * @param bootDeadline     from the promise's request to ready, for one attempt
- * @param prepareTimeout   for the quorum's answer to Prepare, Create and Delete
- * @param backOffMin       wait after the first failed attempt; doubles with each further one
- * @param backOffMax       longest such wait
- * @param maxFailures      failed attempts in a row after which a database is in {@code error}
- * @param errorPause       time in {@code error} during which clients are refused without another attempt
- * @param stopDeadline     for an orderly stop, before the writer is killed
- * @param killDeadline     for a kill, before the generation's actor is stopped
- * @param leaveDeadline    for an orderly stop when the actor itself has to go
- * @param shortLife        a writer lost sooner than this after ready is replaced after a back-off only
- * @param passivateAfter   time asleep after which the actor leaves memory
- * @param activityTimeout  for the answers of pools and quorum to Describe and Delete
- * @param snapshotEvery    events between two snapshots of the actor's state
+ * @param bootDeadline the limit of one attempt, from the request for promises until the writer is ready
+ * @param prepareTimeout the limit for the quorum's answer to Prepare, Create and Delete
+ * @param backOffMin the pause after the first failed attempt; doubles with each further one
+ * @param backOffMax the longest such pause
+ * @param maxFailures failed attempts in a row after which a database is in {@code error}
+ * @param errorPause time in {@code error} during which clients are refused without another attempt
+ * @param stopDeadline the limit of a clean stop, after which the writer is killed
+ * @param killDeadline the limit of a kill, after which the generation's actor is stopped
+ * @param leaveDeadline the limit of a clean stop when the actor leaves its node
+ * @param shortLife a writer that is lost this soon after it became ready is replaced only after a back-off
+ * @param passivateAfter time asleep after which the actor leaves memory
+ * @param activityTimeout the limit for the answers of pools and quorum to Describe and Delete
+ * @param snapshotEvery events between two snapshots of the actor's state
  */
 public record DatabaseTimings(
         Duration bootDeadline,

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 /** Port: the Database actors of the cluster, by id. A stage fails if the actor cannot be reached in time. */
 public interface Databases {
 
-    /** Answered when the database is complete, which can take long. */
+    /** Creates a database. The answer comes when the database is complete, which can take long. */
     CompletionStage<DatabaseReply> create(DatabaseSpec spec);
 
     CompletionStage<DatabaseReply> describe(String databaseId);
@@ -54,7 +54,9 @@ public interface Databases {
         return stop(databaseId);
     }
 
-    /** @param size empty to leave it as it is */
+    /**
+     * @param size the new size, or empty to keep the current one
+     */
     CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size);
 
     /**

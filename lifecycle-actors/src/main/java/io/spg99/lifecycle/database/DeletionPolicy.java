@@ -15,7 +15,7 @@ public record DeletionPolicy(Duration period) {
 
     public static final DeletionPolicy FINAL = new DeletionPolicy(Duration.ZERO);
 
-    /** Tests and previews create and delete databases by the hundred. */
+    /** The period is short because tests and previews create and delete hundreds of databases. */
     private static final Duration SHORT_PERIOD = Duration.ofHours(1);
 
     /**

@@ -7,19 +7,19 @@ import java.time.Duration;
 /**
  * Durations and counts of a handoff; see {@code spg99.lifecycle.handoff} in reference.conf.
  *
- * @param prepareLimit       for a candidate to catch up with the writer
- * @param lagLimitBytes      WAL that a candidate may lack when its time comes
- * @param answerLimit        for the writer to get ready to be frozen; one that takes longer is taken to hang
- * @param longestTransaction a transaction that has run longer than this puts the freeze off
- * @param drainLimit         how long clients wait for those that are still at work before everything goes on
- * @param freezeLimit        for everything from the freeze to the switch; Gateways go on by themselves after it
- * @param stopLimit          for the old writer's orderly stop; then it is killed
- * @param switchLimit        from the old writer's end to the candidate being ready
- * @param retryMin           pause after the first failed freeze or candidate; it doubles with each further one
- * @param retryMax           longest such wait
- * @param maxFailures        candidates in a row that failed before a person must look
- * @param cooldown           time after a switch in which nothing moves
- * @param takeoverStall      how long a standby may make no progress in a takeover; an ordinary start then follows
+ * @param prepareLimit the time for a candidate to catch up with the writer
+ * @param lagLimitBytes the WAL that a candidate may lack at the freeze
+ * @param answerLimit the time for the writer to prepare for the freeze; after it, the writer counts as hanging
+ * @param longestTransaction a transaction that has run longer than this postpones the freeze
+ * @param drainLimit how long clients wait for running transactions before the freeze is given up
+ * @param freezeLimit the time from the freeze to the switch; Gateways resume by themselves after it
+ * @param stopLimit the time for the old writer's clean stop; then it is killed
+ * @param switchLimit the time from the old writer's end until the candidate is ready
+ * @param retryMin pause after the first failed freeze or candidate; it doubles with each further one
+ * @param retryMax the longest such pause
+ * @param maxFailures the number of failed candidates in a row after which the handoff has failed
+ * @param cooldown time after a switch in which no handoff starts
+ * @param takeoverStall how long a standby may make no progress in a takeover; an ordinary start then follows
  */
 public record HandoffTimings(
         Duration prepareLimit,

@@ -44,7 +44,7 @@ public interface Histories {
     CompletionStage<HistoryReply> points(String databaseId, PointRequest request);
 
     /**
-     * Answers at once how the trial of a check stands.
+     * Returns the state of a check's trial, without waiting for its end.
      *
      * @param build if present, and if no trial has this ID, the database begins to try a move of its archive to it
      */

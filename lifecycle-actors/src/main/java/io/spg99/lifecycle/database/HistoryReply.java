@@ -36,7 +36,7 @@ public sealed interface HistoryReply extends LifecycleMessage {
     /** The moment is not in the window, whose ends the other fields give. */
     record Outside(Instant earliest, String earliestLsn, Instant latest, String latestLsn) implements HistoryReply {}
 
-    /** The database's state forbids it; the caller must change something first. */
+    /** The database's state forbids the request. The caller must change something first. */
     record Conflict(String message) implements HistoryReply {
         public Conflict {
             message = MessageBounds.text(message);

@@ -50,13 +50,13 @@ import java.util.stream.Stream;
  * shown by the API: do not rename them.
  */
 public enum Lifecycle {
-    /** Never created. */
+    /** The database was never created. */
     ABSENT,
     /** Its timeline, the first or that of a restore, does not exist on two Safekeepers yet. */
     CREATING,
-    /** Complete and asleep: no writer. */
+    /** The database exists, and sleeps without a writer. */
     STOPPED,
-    /** A generation is being started, or the next attempt is waited for. */
+    /** A generation is starting, or the actor waits for the next attempt. */
     BOOTING,
     /** There is a writer, and two Safekeepers follow it. */
     READY,
@@ -64,9 +64,9 @@ public enum Lifecycle {
     STOPPING,
     /** Several starts in a row failed. The next request tries again. */
     ERROR,
-    /** What belongs to it is being removed. There is no way back. */
+    /** The database's data is being removed. This cannot be undone. */
     DELETING,
-    /** Gone; kept in the journal only, so that the id is never used again. */
+    /** The database is gone. Only the journal keeps it, so that its ID is never used again. */
     DELETED;
 
     /** One row: in state {@code from}, {@code event} leads to {@code to}. */
@@ -130,7 +130,7 @@ public enum Lifecycle {
         return Stream.of(states).map(state -> new Row(state, event, state));
     }
 
-    /** Empty if {@code event} cannot happen in this state. */
+    /** Returns the next state, or empty if {@code event} cannot happen in this state. */
     Optional<Lifecycle> after(Class<? extends DatabaseEvent> event) {
         return TABLE.stream()
                 .filter(row -> row.from == this && row.event.equals(event))

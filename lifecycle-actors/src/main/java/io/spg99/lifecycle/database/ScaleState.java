@@ -84,7 +84,7 @@ public enum ScaleState {
     /** Events that record a new choice of size. */
     private static final Set<Class<? extends DatabaseEvent>> CHOICES = Set.of(ProfileChosen.class, SizeChanged.class);
 
-    /** Empty if {@code event} cannot happen in this state. */
+    /** Returns the next state, or empty if {@code event} cannot happen in this state. */
     Optional<ScaleState> after(Class<? extends DatabaseEvent> event) {
         if (ENDS.contains(event) || (this == FAILED && CHOICES.contains(event))) {
             return Optional.of(STEADY);

@@ -7,13 +7,13 @@ import java.util.Optional;
 /**
  * The stored state of a database's profiles and handoffs.
  *
- * @param running   profile of the writer, or of the last one; empty before the first, which has the database's size
- * @param chosen    profile of the next writer; empty for the database's size
- * @param choice    why it was chosen
+ * @param running profile of the writer, or of the last one; empty before the first, which has the database's size
+ * @param chosen profile of the next writer; empty for the database's size
+ * @param choice why it was chosen
  * @param candidate highest generation that was ever a candidate; zero before the first
  * @param preparing profile of the candidate, while there is one
- * @param failure   why the last handoff did not come to its end
- * @param standby   highest generation that was ever a standby; zero before the first
+ * @param failure why the last handoff did not complete
+ * @param standby highest generation that was ever a standby; zero before the first
  */
 public record Scaling(
         ScaleState state,

@@ -5,9 +5,9 @@ import io.spg99.lifecycle.LifecycleMessage;
 import java.util.List;
 
 /**
- * What a database's sessions do now. What its statements took until now is in the catalog.
+ * The statements that a database's sessions are running. The catalog has the statistics of earlier ones.
  *
- * @param awake     false if there is no writer: then nothing runs
+ * @param awake false if there is no writer, and thus no running statement
  * @param cancelled whether the statement that was to be cancelled was still running
  */
 public record StatementsSeen(boolean awake, List<RunningStatement> running, boolean cancelled)

@@ -23,7 +23,7 @@ public interface TimelineStore {
      */
     CompletionStage<Base> make(TimelineId timeline);
 
-    /** The same on the PostgreSQL build of this name. */
+    /** Makes the base of a new timeline on the PostgreSQL build with this name. */
     default CompletionStage<Base> make(TimelineId timeline, String build) {
         return CompletableFuture.failedStage(new MissingBuildException(build));
     }

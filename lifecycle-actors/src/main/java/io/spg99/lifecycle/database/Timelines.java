@@ -237,7 +237,9 @@ public record Timelines(
         return points.size() - scheduledPoints() >= RestorePoint.MOST;
     }
 
-    /** Returns what came back with the current timeline, for as long as the one before it is in the history. */
+    /**
+     * Returns the {@link BroughtBack} of the current timeline, for as long as the previous timeline is in the history.
+     */
     public Optional<BroughtBack> broughtBack() {
         return former.isEmpty()
                 ? broughtBackByBranch

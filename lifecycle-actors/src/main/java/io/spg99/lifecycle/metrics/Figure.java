@@ -2,47 +2,49 @@ package io.spg99.lifecycle.metrics;
 
 import java.util.Locale;
 
-/** All that is measured of a database, in the order in which it is shown. The names are those of the API and of the catalog's columns. */
+/**
+ * The metrics of a database, in the order in which they are shown. The names are those of the API and of the catalog's
+ * columns.
+ */
 public enum Figure {
-    /** 1 for L1, and so on. */
+    /** The number of the profile: 1 for L1, and so on. */
     PROFILE(Kind.LARGEST),
     AWAKE_SECONDS(Kind.SUM),
-    /** Processor time. */
     CPU_SECONDS(Kind.SUM),
-    /** Processors of the profile. */
+    /** The CPUs of the profile. */
     CPU_LIMIT(Kind.LARGEST),
-    /** Of the server's processes, without what they share. */
+    /** The memory of the server's processes, without shared memory. */
     MEMORY_BYTES(Kind.LARGEST),
-    /** What the profile has for that. */
+    /** The memory that the profile allows for these processes. */
     MEMORY_LIMIT_BYTES(Kind.LARGEST),
-    /** Of clients, to all Gateways. */
+    /** The client connections to all Gateways. */
     CONNECTIONS(Kind.LARGEST),
-    /** Of Gateways, to the server. */
+    /** The connections from the Gateways to the server. */
     SERVER_CONNECTIONS(Kind.LARGEST),
     SERVER_CONNECTIONS_LIMIT(Kind.LARGEST),
     /** Clients that have waited for a server connection for long. */
     POOL_QUEUE(Kind.LARGEST),
-    /** All waits for a server connection together, those for a wake included. */
+    /** The total time that clients waited for a server connection, including waits for a wake. */
     POOL_WAIT_SECONDS(Kind.SUM),
     TRANSACTIONS(Kind.SUM),
     ROLLBACKS(Kind.SUM),
-    /** Blocks that were in PostgreSQL's buffers, and those that were not. */
+    /** Hits and misses of PostgreSQL's shared buffers. */
     BUFFER_HITS(Kind.SUM),
     BUFFER_READS(Kind.SUM),
-    /** Of those that were not: blocks on the local disk, and those that had to be fetched. */
+    /** Of the buffer misses, the blocks that were on the local disk, and those that had to be fetched. */
     READ_THROUGH_HITS(Kind.SUM),
     READ_THROUGH_MISSES(Kind.SUM),
     READ_THROUGH_WAIT_SECONDS(Kind.SUM),
-    /** From and to clients. */
+    /** The traffic from and to clients. */
     RECEIVED_BYTES(Kind.SUM),
     SENT_BYTES(Kind.SUM),
-    /** In object storage. */
+    /** The size in object storage. */
     STORAGE_BYTES(Kind.LARGEST),
     WAL_BYTES(Kind.SUM),
-    /** Until two Safekeepers had a commit, as PostgreSQL last measured it. */
+    /** The time until two Safekeepers had a commit, as PostgreSQL last measured it. */
     COMMIT_WAIT_SECONDS(Kind.LARGEST);
 
-    /** What two values become when two steps become one. */
+    /** How the values of two steps are combined into one. */
     public enum Kind {
         SUM,
         LARGEST

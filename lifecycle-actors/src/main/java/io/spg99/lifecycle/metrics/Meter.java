@@ -5,10 +5,10 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
-/** Who wants to know what databases do. Whoever tells it never waits. */
+/** Receives the metrics and usage of databases. No method blocks its caller. */
 public interface Meter {
 
-    /** Of a database that nobody is charged for. */
+    /** The meter of a database that nobody is charged for. */
     Meter NONE = new Meter() {
         @Override
         public void measured(String databaseId, Sample sample) {}
@@ -28,21 +28,23 @@ public interface Meter {
         }
     };
 
-    /** Adds to what is known of the step that it is now. */
+    /** Adds a sample to the current step. */
     void measured(String databaseId, Sample sample);
 
-    /** The same for the step that {@code at} is in. */
+    /** Adds a sample to the step that contains {@code at}. */
     void measured(String databaseId, Instant at, Sample sample);
 
-    /** @param phases how long each took */
+    /**
+     * @param phases the duration of each phase of the wake
+     */
     void woke(String databaseId, Map<String, Duration> phases);
 
     /**
-     * @param cuSeconds time awake, times the profile's compute units
-     * @param sentBytes to clients
+     * @param cuSeconds the time awake, multiplied by the profile's compute units
+     * @param sentBytes the bytes sent to clients
      */
     void used(String databaseId, double cuSeconds, long sentBytes);
 
-    /** Why no database may wake now; empty if they may. */
+    /** Returns why no database may wake now, or empty if databases may wake. */
     Optional<String> exhausted();
 }

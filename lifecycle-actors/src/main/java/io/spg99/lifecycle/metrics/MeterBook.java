@@ -29,15 +29,15 @@ public final class MeterBook implements Meter {
     /** Length of a step. */
     public static final Duration STEP = Duration.ofSeconds(10);
 
-    /** Steps of databases in memory: some MB. Those beyond are lost. */
+    /** The most samples in memory, which take a few MB. Further ones are dropped. */
     static final int MAX_MEASURED = 20_000;
 
     static final int MAX_WOKEN = 1_000;
 
-    /** Hours of databases in memory, while they cannot be written: some MB. Usage beyond is lost. */
+    /** The most hourly usage records in memory while writes fail, which take a few MB. Further usage is dropped. */
     static final int MAX_USED = 100_000;
 
-    /** For the last batch, when the node stops. */
+    /** The time limit for the last batch, when the node stops. */
     private static final Duration LAST_LIMIT = Duration.ofMillis(800);
 
     private record Key(String databaseId, Instant at) {}
@@ -167,9 +167,9 @@ public final class MeterBook implements Meter {
         }
     }
 
-    /** When the node stops: what was used until now is written, if that can be done soon. Never fails. */
+    /** Writes the remaining usage when the node stops, within a short time limit. The result never fails. */
     public CompletionStage<Done> finish() {
-        // The first may be one that was under way, or that is written again.
+        // The first flush may only join a running write, or repeat a failed one.
         return flush().thenCompose(done -> flush())
                 .toCompletableFuture()
                 .copy()

@@ -14,7 +14,9 @@ public interface MeterStore {
     /** @param at beginning of the step */
     record Measured(String databaseId, Instant at, Sample sample) {}
 
-    /** @param phases how long each took */
+    /**
+     * @param phases the duration of each phase of the wake
+     */
     record Woken(String databaseId, Instant at, Map<String, Duration> phases) {
         public Woken {
             phases = Map.copyOf(phases);
@@ -22,16 +24,16 @@ public interface MeterStore {
     }
 
     /**
-     * In the hour that begins at {@code hour}.
+     * The usage in the hour that begins at {@code hour}.
      *
-     * @param cuSeconds time awake, times the profile's compute units
-     * @param sentBytes to clients
+     * @param cuSeconds the time awake, multiplied by the profile's compute units
+     * @param sentBytes the bytes sent to clients
      */
     record Used(String databaseId, Instant hour, double cuSeconds, long sentBytes) {}
 
     /**
-     * @param writer who writes it; unique for ever
-     * @param number larger than that of any other batch of this writer
+     * @param writer identifies the sender, and is never reused
+     * @param number larger than that of any earlier batch of this writer
      */
     record Batch(String writer, long number, List<Measured> measured, List<Woken> woken, List<Used> used) {
         public Batch {
@@ -49,9 +51,9 @@ public interface MeterStore {
         }
     }
 
-    /** Writes all of it or nothing. One that is written already counts as written. */
+    /** Writes a batch atomically. Writing the same batch again has no effect. */
     CompletionStage<Done> write(Batch batch);
 
-    /** Why no database may wake now, for the one who wants it; empty if they may. As of the last look. */
+    /** Returns why no database may wake, as of the last check, or empty if databases may wake. Clients see the text. */
     Optional<String> exhausted();
 }

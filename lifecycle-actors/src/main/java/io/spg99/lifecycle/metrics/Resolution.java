@@ -17,10 +17,10 @@ public record Resolution(Duration range, Duration step, Duration source) {
 
     public static final String RULE = "must be a duration from 15m to 30d, such as 15m, 6h or 7d";
 
-    /** More than a chart has columns for. */
+    /** This is more than a chart has columns for. */
     public static final int MAX_POINTS = 360;
 
-    /** For how long steps of 10 seconds are kept; those of a minute for the longest range. */
+    /** How long the steps of 10 seconds are kept. The steps of a minute are kept for the longest range. */
     public static final Duration FINE_KEPT = Duration.ofHours(24);
 
     static final Duration SHORTEST = Duration.ofMinutes(15);
@@ -63,7 +63,7 @@ public record Resolution(Duration range, Duration step, Duration source) {
         return end.minus(step.multipliedBy(range.dividedBy(step)));
     }
 
-    /** The beginning of the step that {@code at} is in. */
+    /** Returns the beginning of the step that contains {@code at}. */
     public static Instant floor(Instant at, Duration step) {
         return Instant.ofEpochSecond(Math.floorDiv(at.getEpochSecond(), step.toSeconds()) * step.toSeconds());
     }

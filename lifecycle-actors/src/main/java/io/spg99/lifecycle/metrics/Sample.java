@@ -4,7 +4,9 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What is known of one database in one step of time; mostly a part of it, to which others add theirs. */
+/**
+ * Figures of one database in one step of time. A sample is usually partial, and is merged with those of other sources.
+ */
 public final class Sample {
 
     public static final Sample EMPTY = new Sample(new EnumMap<>(Figure.class));
@@ -19,7 +21,7 @@ public final class Sample {
         return plus(new Sample(Map.of(figure, value)));
     }
 
-    /** Exact up to 2^53, which is beyond whatever is counted here. */
+    /** The value is stored exactly up to 2^53, which is more than any figure reaches. */
     public Sample with(Figure figure, long value) {
         return with(figure, (double) value);
     }
@@ -31,7 +33,7 @@ public final class Sample {
         return new Sample(joined);
     }
 
-    /** Empty if it is not known. */
+    /** Returns empty if the figure is not known. */
     public Optional<Double> get(Figure figure) {
         return Optional.ofNullable(values.get(figure));
     }

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 
-/** JSON as the API speaks it and the catalog stores it: ISO 8601, nothing ambiguous accepted. */
+/** The JSON mapping of the API and the catalog. It writes times in ISO 8601, and refuses ambiguous input. */
 public final class ApiJson {
 
     public static final JsonMapper MAPPER = JsonMapper.builder()
@@ -16,7 +16,7 @@ public final class ApiJson {
             .addModule(new JavaTimeModule())
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES) // what a newer node stored can be read
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES) // a newer node may store more
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .build();

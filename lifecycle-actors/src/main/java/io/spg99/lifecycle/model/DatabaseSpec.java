@@ -6,15 +6,16 @@ import io.spg99.storage.history.Preparation;
 import java.util.Optional;
 
 /**
- * What a database is made as.
+ * The definition of a database: its names, its owner, its timeline and its settings.
  *
  * @param databaseId internal id; unique for ever
- * @param tenantId   internal id of the owner
- * @param tenant     the owner's name
- * @param roleName   the owner's {@code pg_user}
+ * @param tenantId internal id of the owner
+ * @param tenant the owner's name
+ * @param roleName the owner's {@code pg_user}
  * @param timelineId as {@link TimelineId}; a plain string, so that the journal's form depends on no other module
- * @param from       present for a branch
- * @param build      the PostgreSQL build of the first timeline; empty for the source's, or the usual one of the bundled version
+ * @param from present for a branch
+ * @param build the PostgreSQL build of the first timeline; empty for the source's, or the usual one of the bundled
+ *     version
  */
 public record DatabaseSpec(
         String databaseId,

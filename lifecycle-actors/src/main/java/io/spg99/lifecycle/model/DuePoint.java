@@ -18,7 +18,7 @@ public record DuePoint(Instant changedAt, Instant periodEnd) {
         return new DuePoint(changedAt, schedule.firstEndAfter(changedAt));
     }
 
-    /** A new schedule asks for no period that has ended before it, unless a point was due then. */
+    /** A new schedule needs no point for a period that ended before it was set, unless a point was due then. */
     public DuePoint under(PointSchedule schedule, Instant now) {
         return new DuePoint(changedAt, schedule.firstEndAfter(Collections.min(List.of(periodEnd.minusNanos(1), now))));
     }

@@ -19,13 +19,13 @@ public final class IdleTimeout {
 
     private IdleTimeout() {}
 
-    /** Empty if the text breaks {@link #RULE}. */
+    /** Returns empty if the text breaks {@link #RULE}. */
     public static Optional<Duration> parse(String text) {
         Optional<String> value = DatabaseSetting.IDLE_TIMEOUT.type().parse(text.strip());
         return value.map(word -> Durations.parse(word).orElse(NEVER));
     }
 
-    /** The canonical text: {@code never}, or hours, minutes and seconds without those that are zero. */
+    /** Returns the canonical text: {@code never}, or hours, minutes and seconds without those that are zero. */
     public static String format(Duration timeout) {
         return timeout.isZero() ? ValueType.NEVER : Durations.format(timeout);
     }

@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.model;
 
 /**
- * Something beside rows that an operation takes from a database.
+ * Something other than rows that an operation takes from a database.
  *
- * @param kind {@code slot}, {@code subscription}, {@code login}, {@code unlogged_table}, {@code role}, {@code jobs},
- *     or that of a {@link io.spg99.storage.agent.BuildEffect}
+ * @param kind {@code slot}, {@code subscription}, {@code login}, {@code unlogged_table}, {@code role}, {@code jobs}, or
+ *     that of a {@code BuildEffect}
  * @param message a sentence that says what happens, and what to do
  */
 public record Loss(String kind, String name, String message) {}

@@ -5,7 +5,7 @@ import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.safekeeper.TimelineBase;
 
 /** A {@link Base} as the journal and the catalog store it, so that their form depends on no other module. */
-@SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
+@SuppressWarnings("ArrayRecordComponent") // A few bytes, never compared or changed
 public record StoredBase(
         String timelineId, String image, long systemIdentifier, int segmentSize, Lsn start, byte[] firstWal) {
 

@@ -12,11 +12,11 @@ import java.util.Objects;
 /**
  * The settings of a database, as its journal stores them.
  *
- * @param idleTimeout      time without activity after which the writer is stopped; zero for never
- * @param poolMode         of clients that do not ask for the other one
+ * @param idleTimeout time without activity after which the writer is stopped; zero for never
+ * @param poolMode the default for clients that choose no mode
  * @param minProfileChosen a user has set {@code minProfile}; otherwise it is a default that follows the size
  * @param maxProfileChosen the same for {@code maxProfile}
- * @param more             the settings without a field of their own; read one with {@code DatabaseSetting.valueIn}
+ * @param more the settings without a field of their own; read one with {@code DatabaseSetting.valueIn}
  */
 public record Tunables(
         Duration idleTimeout,

@@ -6,7 +6,7 @@ import io.spg99.postgres.PostgresMajor;
 
 /** A step that reads a database's history or replaces its timeline. */
 public enum HistoryAction {
-    /** This is also an export and a copy by {@code CREATE DATABASE}, which both create a branch. */
+    /** A branch is created. An export and a copy by {@code CREATE DATABASE} count as branches too. */
     BRANCH,
     RESTORE_POINT,
     DIFF,

@@ -3,7 +3,10 @@ package io.spg99.lifecycle.preflight;
 /** @param message the cause, and what to do */
 public record Obstacle(Kind kind, String message) {
 
-    /** If several obstacles exist, the caller gets one of the first kind, so a key learns nothing that it may not. */
+    /**
+     * If several obstacles exist, the caller gets one of the earliest kind here, so a key learns nothing beyond its
+     * rights.
+     */
     public enum Kind {
         /** A branch key may not do this. */
         SCOPE,

@@ -1,6 +1,6 @@
 /**
- * The one check that precedes every use of a database's history and every replacement of its timeline. Callers collect
- * {@link io.spg99.lifecycle.preflight.PreflightFact facts}, and {@link io.spg99.lifecycle.preflight.Preflight} decides.
+ * Decides whether a database's history may be used, or its timeline replaced. Callers collect {@link PreflightFact
+ * facts}, and {@link Preflight} decides.
  */
 @NullMarked
 package io.spg99.lifecycle.preflight;

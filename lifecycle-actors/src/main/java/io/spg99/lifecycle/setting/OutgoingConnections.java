@@ -39,7 +39,10 @@ public final class OutgoingConnections {
         return parent.filter(name -> !name.equals(PLAIN_TEMPLATE)).isPresent();
     }
 
-    /** No user has turned them on for a plain new database, so a reset must still turn them off. */
+    /**
+     * Removes the value that a plain new database has inherited. No user has chosen it, so a reset must still turn the
+     * connections off.
+     */
     public static DatabaseSpec withoutUnchosenValue(DatabaseSpec created) {
         return !isCopy(created) && created.from().isPresent() && areAllowed(created)
                 ? created.with(store(created.tunables(), Optional.empty()))

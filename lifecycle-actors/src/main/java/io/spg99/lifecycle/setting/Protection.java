@@ -13,7 +13,9 @@ public final class Protection {
         return Boolean.parseBoolean(DatabaseSetting.PROTECTED.valueIn(more));
     }
 
-    /** @param refused completes "it cannot be" */
+    /**
+     * @param refused the words that follow "it cannot be" in the message
+     */
     public static String refusal(String tenant, String database, String refused) {
         return "\"%s\" is protected, so it cannot be %s: first turn that setting off, as 'spg99 db set %s/%s --protected off' does"
                 .formatted(database, refused, tenant, database);

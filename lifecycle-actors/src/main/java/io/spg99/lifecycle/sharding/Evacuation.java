@@ -44,7 +44,7 @@ public final class Evacuation {
     /** How many shards a node with more than its share examines in a round. */
     private static final int EXAMINED = 10;
 
-    /** A coordinator that stands still ignores offers. After this many rounds a stop does not wait for it. */
+    /** A stalled shard coordinator ignores offers. After this many rounds a stop does not wait for it. */
     private static final int IGNORED_ROUNDS = 20;
 
     /** The awake databases of a node switch in about this many batches, which fit into the time of a stop. */

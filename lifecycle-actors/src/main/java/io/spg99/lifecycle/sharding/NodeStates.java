@@ -118,7 +118,7 @@ public final class NodeStates implements PeerNodes {
         return !openPeers().isEmpty();
     }
 
-    /** Returns the builds of this node that none of the other nodes has which take databases. */
+    /** Returns the builds of this node that no other open node has. */
     public Set<String> buildsOnlyHere() {
         Set<String> builds = new TreeSet<>(ownBuilds());
         openPeers().forEach(peer -> builds.removeAll(peer.builds()));

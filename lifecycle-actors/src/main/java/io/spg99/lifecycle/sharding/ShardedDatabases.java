@@ -65,7 +65,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
-    /** More would tell an operator nothing new. */
+    /** A longer list would tell an operator nothing new. */
     private static final int MOST_UNANSWERED = 20;
 
     private final ActorSystem<?> system;
@@ -143,7 +143,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
         sharding.entityRefFor(Database.KEY, databaseId).tell(move);
     }
 
-    /** On any other node: only the way to them. */
+    /** Reaches the Database actors from a node that runs none. */
     public static ShardedDatabases proxy(ActorSystem<?> system) {
         ShardedDatabases databases = new ShardedDatabases(system);
         databases.sharding.init(Entity.of(Database.KEY, entity -> Behaviors.<Database.Command>stopped())
@@ -354,7 +354,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
                 timeout);
     }
 
-    /** The same for a request about the history. */
+    /** Sends a request about the history that has the same effect if the database gets it twice. */
     private CompletionStage<HistoryReply> askHistory(
             String databaseId, Function<ActorRef<HistoryReply>, Database.Command> command, Duration timeout) {
         return InterruptedRequest.repeat(

@@ -8,17 +8,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What to write in which client to connect to a database; each line works as it is. Passwords are in them: not for logs.
+ * The connection strings of a database for each kind of client, ready to use. They contain passwords, so never log
+ * them.
  *
  * <p>A generated password needs no escaping, but one from {@code POSTGRES_PASSWORD} may.
  *
  * @param gateway {@code host:port}
- * @param ca      the Gateway's CA, if the client can read that file. node-postgres checks certificates whatever {@code sslmode} says, so it must
- *                be told of it; libpq then checks them, too. The others pass over a file that is not there.
+ * @param ca the Gateway's CA, if the client can read that file. node-postgres checks certificates whatever
+ *     {@code sslmode} says, so it needs the file; libpq then checks them too. The other clients ignore a missing file.
  */
 public record ConnectionLines(String gateway, String user, String password, Optional<Path> ca) {
 
-    /** A URI for libpq and whoever reads the same; the address for ever. */
+    /** Returns the database's permanent URI, for libpq and for drivers that read the same syntax. */
     public String dsn(String database) {
         return uri("postgres", database, "require");
     }
@@ -35,12 +36,12 @@ public record ConnectionLines(String gateway, String user, String password, Opti
                 + ca.map(file -> "&sslrootcert=" + encoded(file)).orElse("");
     }
 
-    /** Slashes may stay, and are easier to read. */
+    /** Encodes a path for a URI. Slashes stay unescaped, because that is allowed and easier to read. */
     private static String encoded(Path file) {
         return Quoting.url(file.toString()).replace("%2F", "/");
     }
 
-    /** By client, in the order in which to show them. */
+    /** Returns the connection strings by client, in the order in which they are shown. */
     public Map<String, String> of(String database) {
         Map<String, String> lines = new LinkedHashMap<>();
         lines.put("psql", "psql \"" + dsn(database) + "\"");

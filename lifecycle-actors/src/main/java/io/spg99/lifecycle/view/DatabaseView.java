@@ -24,23 +24,23 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What users see of a database: the fields that the HTTP API shows, in their order. Empty means not known or
- * not applicable now; it is {@code null} in JSON.
+ * What users see of a database: the fields that the HTTP API shows, in their order. Empty means not known or not
+ * applicable now; it is {@code null} in JSON.
  *
- * @param tenant       name of the owner
- * @param generation   the last generation that was started; 1 is the database's creation
- * @param workerId     node on which the database's actor (and writer) runs
+ * @param tenant name of the owner
+ * @param generation the last generation that was started; 1 is the database's creation
+ * @param workerId node on which the database's actor (and writer) runs
  * @param currentScale 1 if there is a writer, else 0
- * @param targetScale  1 if there is, or shall be, a writer
+ * @param targetScale 1 if a writer runs or is wanted
  * @param currentProfile the profile of the writer; while the database sleeps, that of the next one
- * @param idleTimeout  as {@link IdleTimeout#format}
+ * @param idleTimeout as {@link IdleTimeout#format}
  * @param scaleReason why {@code targetProfile} was chosen, if it was
- * @param autoscaleDecision what the autoscaler found when it last looked
+ * @param autoscaleDecision the explanation of the autoscaler's last decision
  * @param profileEnforcement {@code cgroup}, or {@code settings} if its CPU time is not limited
- * @param poolMode of clients that do not ask for the other one
+ * @param poolMode the default for clients that choose no mode
  * @param minProfileChosen see {@link Tunables}, also for {@code maxProfileChosen}
- * @param walLsn       end of the WAL that the quorum has, {@code %X/%X}
- * @param more         see {@link Tunables}; the API shows each of these settings as a field
+ * @param walLsn end of the WAL that the quorum has, {@code %X/%X}
+ * @param more see {@link Tunables}; the API shows each of these settings as a field
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record DatabaseView(

@@ -70,7 +70,7 @@ public record History(
         }
     }
 
-    /** See {@link io.spg99.storage.history.NotableCommit.Change}. */
+    /** See {@code NotableCommit.Change}. */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
     public record Change(String kind, String objectType, String name, Optional<Long> rows) {}
 }

@@ -15,7 +15,7 @@ import java.util.Optional;
 /**
  * The fields of a {@link DatabaseView} that concern its history.
  *
- * @param parent the name that the database had from which this one was branched; it may have been deleted
+ * @param parent the name of the parent at the time of branching; the parent may have been deleted
  * @param branchedAt the parent's moment at which this branch was made or last reset
  * @param branchedLsn the same as a position in the parent's WAL
  * @param historyRetention as {@link Retention#formatHistory}
@@ -27,7 +27,8 @@ import java.util.Optional;
  * @param historyDueAt when the database's actor next has to archive, delete or restore something; a time in the past
  *     means at once
  * @param liveBytes what the present state takes: the newest snapshot with the blocks that it shares, and the WAL since
- * @param broughtBack by the last restore or reset, or else by the creation of the branch; empty if only data came back
+ * @param broughtBack what was brought back by the last restore or reset, or else by the creation of the branch; empty
+ *     if only data came back
  * @param postgresBuild the name of the PostgreSQL build that the current timeline runs on
  * @param prepared present for a masked or schema-only branch
  * @param deletedAt present once a deleted database whose data is kept has no writer; the catalog then hides it

@@ -10,18 +10,18 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Something that somebody asked the API to do, and that was done or begun; among the events beside {@link StateChange}.
+ * The event of an API request that was completed or begun. The feed has it beside {@link StateChange}.
  *
- * @param kind      always {@link #KIND}
+ * @param kind always {@link #KIND}
  * @param operation as the API's description calls it, like {@code createDatabase}
- * @param tenant    name or id, as the request had it
- * @param name      of the database or whatever else it was done to
- * @param by        name of the API key
- * @param via       {@code console} or {@code api}
- * @param changes   the settings of a database that it changed
- * @param source    what a branch was made from, or a database was restored to
+ * @param tenant name or id, as the request had it
+ * @param name the name of the database or other object that it concerns
+ * @param by the name of the API key
+ * @param via {@code console} or {@code api}
+ * @param changes the settings of a database that it changed
+ * @param source what a branch was made from, or a database was restored to
  * @param operationId the long operation that it has begun
- * @param losses    what that operation takes from the database
+ * @param losses what that operation takes from the database
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record Operation(

@@ -17,7 +17,8 @@ public record OperationReport(List<LongOperation> changed, Optional<Ended> after
     public static final OperationReport NONE = new OperationReport(List.of(), Optional.empty());
 
     /**
-     * What the journal says about the operations that no longer run. All others of them have failed.
+     * What the journal says about the operations that no longer run. Any ended operation that it does not list has
+     * failed.
      *
      * @param errors by the operation's ID, as far as they are known
      * @param upgrades the same for the results of upgrades

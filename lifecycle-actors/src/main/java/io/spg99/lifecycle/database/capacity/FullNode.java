@@ -96,7 +96,10 @@ public final class FullNode {
         pools.tell(PoolsCommand.ReportIfIdle.INSTANCE);
     }
 
-    /** The node takes a writer that has not stopped for one in use, so it must hear the time of the last use again. */
+    /**
+     * The node assumes that a writer which has not stopped is in use, so it must be told the time of the last use
+     * again.
+     */
     public void onReplicasEnded(Existing database) {
         currentUse(database).ifPresent(this::tell);
     }

@@ -83,7 +83,7 @@ public final class RoomWait {
         boot.forget();
         demand.clearInterrupted();
         replicas.end();
-        // Health takes a counted refusal for a full cluster, but an empty one refuses such a size too.
+        // Health reads a counted refusal as a full cluster. A size that even an empty cluster refuses must not count.
         if (!last.tooLarge()) {
             actor.services().relocation().countRefusal();
         }

@@ -137,7 +137,10 @@ public final class Computes {
         killWriter();
     }
 
-    /** Does the same, and takes the writer for ended at once. A process on a frozen disk cannot be killed. */
+    /**
+     * Kills a writer that was ready, and treats it as ended at once, because a process on a frozen disk cannot be
+     * killed.
+     */
     public void abandonReadyWriter(String reason) {
         killReadyWriter(reason);
         writer.ifPresent(child -> redeliver(new GenerationEvent.Ended(child.generation(), false, reason)));
@@ -195,7 +198,9 @@ public final class Computes {
                         atLeast);
     }
 
-    /** The next wake would get the chosen profile too, so such growth would leave the database unable to wake. */
+    /**
+     * A database must not grow beyond every node. The next wake gets the chosen profile too, and could never succeed.
+     */
     public boolean wouldOutgrowAllNodes(Existing database, Profile profile) {
         return profile.compareTo(database.chosenProfile()) > 0
                 && actor.services()

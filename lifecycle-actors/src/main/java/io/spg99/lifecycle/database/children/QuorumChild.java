@@ -115,7 +115,7 @@ public final class QuorumChild {
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
     }
 
-    /** The same for another child of the Database actor, which has the quorum from {@link #ref}. */
+    /** Confirms for another child of the Database actor, which has the quorum from {@link #ref}. */
     public static CompletionStage<Optional<QuorumEvent.Advanced>> confirm(
             ActorRef<QuorumCommand> quorum, int generation, Scheduler scheduler) {
         return AskPattern.ask(

@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * A note that a writer's clock was behind, so that its commits are younger than their times say.
  *
- * @param by no commit is dated earlier by more than this
+ * @param by the most by which a commit is dated too early
  * @param at when the note was last renewed, by the cluster's clock
  */
 public record Backdating(Duration by, Instant at) {

@@ -48,10 +48,10 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record DatabaseCreated(DatabaseSpec spec, Instant at) implements DatabaseEvent {}
 
     /**
-     * The timeline's beginning is fixed; from here on the Safekeepers may be told of it. The fields are those of
+     * The timeline's beginning is fixed, so the Safekeepers may now be told of it. The fields are those of
      * {@link TimelineBase}, one by one: the journal's form depends on no other module.
      */
-    @SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
+    @SuppressWarnings("ArrayRecordComponent") // A few bytes, never compared or changed
     record BaseMade(String image, long systemIdentifier, int segmentSize, long start, byte[] firstWal, Instant at)
             implements DatabaseEvent {
 
@@ -107,10 +107,10 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     /**
      * The writer is gone.
      *
-     * @param orderly  it was shut down cleanly on request
-     * @param reason   what happened
+     * @param orderly whether it was shut down cleanly on request
+     * @param reason what happened
      * @param lastUsed when the database was last used, if that is known
-     * @param measures what is known of the timeline; empty in what older versions wrote
+     * @param measures what is known of the timeline; empty in events of older releases
      */
     record GenerationEnded(
             int generation,
@@ -129,9 +129,9 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record TimelineMeasured(Measures measures, Optional<Instant> lastUsed, Instant at) implements DatabaseEvent {}
 
     /**
-     * A profile was asked for, by hand or by the autoscaler: the next writer has it, and one that runs is replaced.
+     * A user or the autoscaler has chosen a profile. The next writer gets it, and a running writer is replaced.
      *
-     * @param reason for people
+     * @param reason the explanation that users see
      */
     record ProfileChosen(Profile profile, String reason, Instant at) implements DatabaseEvent {}
 
@@ -197,7 +197,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
 
     /**
      * The writer goes on serving while {@code timelineId} is sealed, except in a move. A move to another build has two
-     * such events: one with its trial, and one without it, from which on no writer starts.
+     * such events: one with its trial, and one without it, after which no writer starts.
      */
     record RestoreStarted(
             String timelineId,

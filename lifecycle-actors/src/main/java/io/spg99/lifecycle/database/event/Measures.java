@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What was last heard of a timeline. Empty is what was never heard. Losing any of it but
+ * The last reported positions and sizes of a timeline. A value that was never reported is empty. Losing any of it but
  * {@code backdating} only costs work, because the actor then asks again.
  *
  * @param walEnd end of the WAL that the quorum has
@@ -75,7 +75,7 @@ public record Measures(
             long storedBytes,
             Optional<Instant> again) {}
 
-    /** What is not known here is as it was before. */
+    /** Fills the unknown values in from {@code before}. */
     public Measures or(Measures before) {
         return new Measures(
                 walEnd.or(before::walEnd),
@@ -106,7 +106,7 @@ public record Measures(
                 Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, backdating);
     }
 
-    /** Of two Pageservers one may say later what the other has said before. */
+    /** A second Pageserver may report a snapshot late, after the first has reported a newer one. */
     public Measures withSnapshot(Lsn end, long bytes) {
         return new Measures(
                 walEnd,

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Why a database got another timeline, and what that holds.
+ * Why a database got another timeline, and where that timeline's data comes from.
  *
  * @param databaseName of the database whose history was used
  * @param toTime the moment that was asked for, or else the time of the last commit that was kept
@@ -30,15 +30,15 @@ public record Replacement(
 
     /** The names are wire format: do not rename. */
     public enum Kind {
-        /** To a moment of its own history. */
+        /** The database returns to a moment of its own history. */
         RESTORE,
-        /** To a moment of another database's history. */
+        /** The database gets a moment of another database's history. */
         RESET,
-        /** To the end of its archive, after the Safekeepers were lost. */
+        /** The database continues from the end of its archive, because the Safekeepers were lost. */
         RECOVERY,
-        /** To another Safekeeper group, with every commit. */
+        /** The database moves to another Safekeeper group, with every commit. */
         MOVE,
-        /** To a higher major version of PostgreSQL, with every commit. */
+        /** The database moves to a higher major version of PostgreSQL, with every commit. */
         UPGRADE
     }
 

@@ -74,7 +74,7 @@ public final class CandidatePromotion {
     }
 
     /**
-     * A promotion that has begun. It is complete when its last three parts are, which arrive in any order.
+     * A promotion that has begun. It is complete once these three reports have arrived, in any order.
      *
      * @param accepting where the candidate accepts connections
      * @param configured the version of the configuration that holds in the candidate
@@ -167,7 +167,7 @@ public final class CandidatePromotion {
             attempt.purpose().onPromoted();
             running = Optional.of(attempt.accepts(event.writer()));
             return DatabaseStep.act(() -> {
-                // A login ahead of time would find the roles as they were.
+                // An early login would see the roles before their change.
                 if (!event.changesRoles()) {
                     pools.announce(database.scaling().candidate(), event.writer());
                 }

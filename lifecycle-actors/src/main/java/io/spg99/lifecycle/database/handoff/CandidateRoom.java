@@ -7,7 +7,7 @@ import java.time.Instant;
 /** Remembers how long the candidate of a handoff has been waiting for memory on its node. */
 public final class CandidateRoom {
 
-    /** The starts before it cannot explain a wait of this length. */
+    /** Earlier starts in the queue cannot explain a wait of this length. */
     private static final Duration LONG_WAIT = Duration.ofSeconds(5);
 
     /** A candidate that waits says so twice a second. */

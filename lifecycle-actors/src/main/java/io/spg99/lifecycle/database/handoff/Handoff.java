@@ -482,7 +482,7 @@ public final class Handoff {
                 new HandoffAbandoned(reason, actor.now()));
     }
 
-    /** The candidate has ended, or cannot become what it should. */
+    /** Handles a candidate that has ended, or that cannot become the intended writer. */
     public DatabaseStep onCandidateEnded(Existing database, String reason) {
         return switch (database.scaleState()) {
             case PREPARING, FREEZING, DRAINING -> failed("the candidate failed: " + reason);

@@ -6,7 +6,7 @@ import io.spg99.lifecycle.database.message.HandoffTimer;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Counts the attempts of a handoff that came to nothing, and times the pause before the next one. */
+/** Counts the failed and postponed attempts of a handoff, and times the pause before the next one. */
 final class HandoffRetries {
 
     private final DatabaseContext actor;

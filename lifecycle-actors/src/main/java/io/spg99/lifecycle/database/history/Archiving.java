@@ -37,12 +37,12 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * Has a database's WAL copied to object storage: every few seconds while a writer runs, completely once it has ended,
- * and at once for a caller that needs every acknowledged commit there.
+ * Asks the Pageserver to copy a database's WAL to object storage: every few seconds while a writer runs, completely
+ * once it has ended, and at once for a caller that needs every acknowledged commit there.
  *
  * <p>The end of a sleeping database's WAL is the position that the next generation's promises establish. Once that is
- * archived, the fact is persisted, and later incarnations of the actor need no Safekeeper to know it. They ask
- * again only if the snapshot of that WAL is still missing.
+ * archived, the fact is persisted, and later incarnations of the actor need no Safekeeper to know it. They ask again
+ * only if the snapshot of that WAL is still missing.
  */
 public final class Archiving {
 

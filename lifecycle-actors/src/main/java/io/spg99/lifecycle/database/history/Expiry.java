@@ -34,10 +34,10 @@ import java.util.stream.Stream;
 /** Deletes what {@link HistoryPlan} says has expired: old history, former timelines, and the database itself. */
 public final class Expiry {
 
-    /** Timers do not take a year, and a clock may be set. */
+    /** A timer cannot run for a year, and the clock may be changed meanwhile. */
     private static final Duration LONGEST_WAIT = Duration.ofHours(1);
 
-    /** All actors share it, because one leaves memory long before a retention has passed. */
+    /** All actors share this, because an actor leaves memory long before a retention period has passed. */
     private static final FutureStamps STAMPS = new FutureStamps();
 
     private final DatabaseContext actor;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Has a busy writer make a checkpoint just before the moment {@code now} is located. The Pageserver can then make a
+ * Asks a busy writer for a checkpoint just before the moment {@code now} is located. The Pageserver can then make a
  * snapshot there, and the seal replays almost nothing.
  */
 public final class FreshCheckpoints {

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletionStage;
 /** Answers where a moment is in a database's history, and what that history holds. Neither wakes the database. */
 public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, Archiving archiving) {
 
-    /** Shorter than the API's limit for a request, so that the caller learns the cause. */
+    /** This is shorter than the API's limit for a request, so that the caller learns the cause. */
     private static final Duration LOCATE_LIMIT = Duration.ofSeconds(8);
 
     /** A listing that lacks the last seconds is better than none. */
@@ -52,7 +52,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
         }
     }
 
-    /** Such a moment can be restored even while the Safekeepers are away. */
+    /** An archived moment can be restored even while the Safekeepers are unavailable. */
     private boolean isArchived(Existing database, Moment moment) {
         if (moment.point().isPresent()) {
             // A restore that followed the answer would be refused while the recovery runs.

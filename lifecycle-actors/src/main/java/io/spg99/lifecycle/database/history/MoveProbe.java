@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 final class MoveProbe {
 
-    /** Shorter than the time after which a request is answered, so that the caller learns the cause. */
+    /** This is shorter than the time after which a request is answered, so that the caller learns the cause. */
     private static final Duration LIMIT = Duration.ofSeconds(15);
 
     private MoveProbe() {}

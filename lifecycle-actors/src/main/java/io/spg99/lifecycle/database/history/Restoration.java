@@ -81,7 +81,7 @@ public final class Restoration {
     /** After this time the restore fails, and clients continue on the old timeline. */
     private static final Duration SWITCH_LIMIT = Duration.ofSeconds(25);
 
-    /** Shorter than the API's limit for a request. */
+    /** This is shorter than the API's limit for a request. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
 
     private static final int MOST_ATTEMPTS = 8;
@@ -280,7 +280,7 @@ public final class Restoration {
         return !storage.known(database).slots().orElse(List.of()).isEmpty();
     }
 
-    /** Tells the caller how things stand, if one waits. */
+    /** Sends the current status to the caller, if one waits. */
     void answer(Existing database) {
         if (caller.isPresent()) {
             answer(status.acceptedWithOperation(database));
@@ -467,7 +467,7 @@ public final class Restoration {
         });
     }
 
-    /** A recovery never gives up, because the database has nothing else. */
+    /** A recovery never gives up, because the database has no other timeline to use. */
     private DatabaseStep.Go onSealFailed(Existing database, String reason, boolean refused) {
         failures++;
         actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);

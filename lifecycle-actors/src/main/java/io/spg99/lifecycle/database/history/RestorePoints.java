@@ -235,7 +235,7 @@ final class RestorePoints {
         };
     }
 
-    /** Nobody could create the point of an upgrade again, so its seal outlasts an outage. */
+    /** Nobody could create the point of an upgrade again, so its seal is retried throughout an outage. */
     private DatabaseStep.Go retry(Existing database, RestorePoint point, String reason) {
         if (++failures >= MOST_ATTEMPTS && !UpgradePoints.includes(database, point)) {
             failures = 0;
@@ -262,7 +262,7 @@ final class RestorePoints {
                 new RestorePointRemoved(point.timelineId(), actor.now()));
     }
 
-    /** Tells all callers that wait for a seal how things stand. */
+    /** Sends the current status to all callers that wait for a seal. */
     void answerCreators(Existing database) {
         List.copyOf(creators.keySet()).forEach(timeline -> answerCreator(database, timeline));
     }

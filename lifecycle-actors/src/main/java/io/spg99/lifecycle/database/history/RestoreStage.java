@@ -12,12 +12,12 @@ enum RestoreStage {
     TRYING,
     /** A move ends the writer before its seal. */
     QUIESCING,
-    /** The same, after the pools were told to hold new transactions back. */
+    /** Like {@link #QUIESCING}, after the pools were told to hold new transactions back. */
     QUIESCING_FROZEN,
     SEALING,
     /** The new timeline is made. The writer ends, and the end of the old timeline is archived. */
     SWITCHING,
-    /** The same, after the pools were told to hold new transactions back. */
+    /** Like {@link #SWITCHING}, after the pools were told to hold new transactions back. */
     SWITCHING_FROZEN;
 
     enum Trigger {

@@ -249,7 +249,7 @@ final class ScheduledPoints {
                 outcome -> new HistoryEvent.ScheduledSealEnded(point.timeline(), outcome));
     }
 
-    /** Nobody would ask for the point again, so its seal outlasts an outage. */
+    /** Nobody would ask for the point again, so its seal is retried throughout an outage. */
     void onSealEnded(HistoryEvent.ScheduledSealEnded seal) {
         waiting = false;
         if (seal.outcome() instanceof Outcome.Ok<SealResult>) {

@@ -20,7 +20,7 @@ import java.util.List;
 /** Collects what a Database actor knows for {@link Preflight}. */
 final class StateFacts {
 
-    /** Each of them is in the actor's state. */
+    /** The number is limited because the actor's state holds every former timeline. */
     private static final int MOST_FORMER_TIMELINES = 1000;
 
     private StateFacts() {}
@@ -47,7 +47,7 @@ final class StateFacts {
                 : List.of(new PreflightFact.FullHistory(MOST_FORMER_TIMELINES));
     }
 
-    /** Returns the facts that a request for a restore, a reset or a move meets. */
+    /** Returns the facts that decide a request for a restore, a reset or a move. */
     static List<PreflightFact> ofRequest(Existing database, Copy asked) {
         DatabaseSpec spec = database.spec();
         List<PreflightFact> facts = new ArrayList<>();

@@ -18,7 +18,7 @@ import java.util.Set;
  */
 final class JobEvents {
 
-    /** All databases share the feed. */
+    /** The number is limited because all databases share the feed. */
     private static final int MOST_IN_A_MINUTE = 20;
 
     private final DatabaseContext actor;

@@ -47,7 +47,7 @@ public final class JobScheduler {
     /** A stop and a wake would take longer than waiting for a job that is this near. */
     private static final Duration NEAR = Duration.ofSeconds(5);
 
-    /** Longer than a poll can take. A message between nodes can be lost. */
+    /** This is longer than a poll can take. The limit is needed because a message between nodes can be lost. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(40);
 
     /** The writer is asked again after this time, so no timer is longer. */
@@ -96,7 +96,7 @@ public final class JobScheduler {
         this.events = new JobEvents(actor);
     }
 
-    /** The catalog's time has come. */
+    /** The next job is due by the catalog's time. */
     public void onDue(Instant since) {
         time.forget();
         markDue(since);

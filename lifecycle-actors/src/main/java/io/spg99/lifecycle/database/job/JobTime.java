@@ -80,7 +80,7 @@ final class JobTime {
                 : catalog.jobsUnreadable(actor.id(), entry.generation(), report);
     }
 
-    /** Somebody else has marked the jobs as due in the catalog. */
+    /** Forgets the last write, because another part has marked the jobs as due in the catalog. */
     void forget() {
         last = Optional.empty();
     }

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Judges a writer whose probe has not passed yet. It counts checks and not seconds, so that a pause of this process
- * blames nobody. A check counts against the writer only if nothing has progressed and two Safekeepers could store WAL.
+ * does not count against the writer. A check counts against the writer only if nothing has progressed and two
+ * Safekeepers could store WAL.
  */
 final class WriterStall {
 
@@ -81,7 +82,7 @@ final class WriterStall {
         if (!hasQuorum) {
             checksWithoutQuorum++;
         } else if (storing && furthest != Stage.LOGIN) {
-            // The probe's record waits behind the WAL of others.
+            // The probe's record waits behind the WAL of other sessions.
             blame = 0;
         } else {
             blame += blameFor(storing);
@@ -100,7 +101,10 @@ final class WriterStall {
                 .filter(any -> furthest == Stage.LOGIN && checks >= CHECKS_UNTIL_SHOWN));
     }
 
-    /** Returns true if commits have come nearer. Only the second of the Safekeepers that answer decides that. */
+    /**
+     * Returns true if the quorum position has come nearer to the commits. Of the Safekeepers that answer, the one with
+     * the second highest position decides that.
+     */
     private boolean notePositions(Map<SafekeeperId, Lsn> now) {
         Lsn before = second(now.entrySet().stream().map(its -> received.getOrDefault(its.getKey(), its.getValue())));
         received.putAll(now);

@@ -66,7 +66,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     /** Sessions use the writer if a start takes longer. */
     private static final Duration SLOW_START = Duration.ofSeconds(10);
 
-    /** A Gateway's report within this time after a retirement may be from before the Gateway knew of it. */
+    /** A Gateway's report within this time after a retirement may have been sent before the Gateway knew of it. */
     private static final Duration CROSSING = Duration.ofSeconds(1);
 
     /** Earlier failures no longer count when all wanted replicas have served this long. */
@@ -130,7 +130,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     private final ReadDemand demand = new ReadDemand();
     private final QuorumTimes quorum = new QuorumTimes();
 
-    /** By ID, the oldest first. */
+    /** The replicas by ID, oldest first. */
     private final Map<String, ReplicaState> replicas = new LinkedHashMap<>();
 
     private final List<ActorRef<ReplicaHost.Begin>> failedHosts = new ArrayList<>();

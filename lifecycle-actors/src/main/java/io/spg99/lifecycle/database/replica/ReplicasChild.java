@@ -74,7 +74,7 @@ public final class ReplicasChild {
         }
     }
 
-    /** Otherwise the sessions ask for the writer, and get it or the reason why they cannot. */
+    /** If replicas may not run, the sessions ask for the writer, and get it or a refusal with the reason. */
     private boolean mayRun(Existing database) {
         boolean hasOrGetsWriter = switch (database.lifecycle()) {
             case BOOTING, READY -> true;

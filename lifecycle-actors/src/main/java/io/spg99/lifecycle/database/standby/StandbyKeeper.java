@@ -52,7 +52,7 @@ import java.util.OptionalInt;
  */
 public final class StandbyKeeper {
 
-    /** The first clients of a new writer need the machine more. */
+    /** The standby starts late, because the first clients of a new writer need the machine more. */
     static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);

@@ -60,12 +60,12 @@ final class StandbyProgress {
         return following ? checks : 0;
     }
 
-    /** Is present while its node has no memory for it. */
+    /** Returns the reason while the standby's node has no memory for it. */
     Optional<String> lackOfRoom() {
         return lackOfRoom;
     }
 
-    /** Is present while it takes unusually long to catch up. */
+    /** Returns the reason while the standby takes unusually long to catch up. */
     Optional<String> slowStart() {
         return !following && checks > USUAL_CHECKS_TO_CATCH_UP
                 ? Optional.of("it started more than " + USUAL_CHECKS_TO_CATCH_UP + " s ago, and has not caught up")

@@ -124,7 +124,7 @@ public final class DatabaseStatus {
         return new DatabaseReply.Accepted(view(database), sequenceNumber(), operations.ofTimeline());
     }
 
-    /** The same for the restore or move that makes this timeline, or has made it under an earlier actor. */
+    /** Returns the reply for the restore or move that makes this timeline, or has made it under an earlier actor. */
     public DatabaseReply acceptedWithOperation(Existing database, String timelineId) {
         Optional<LongOperation> operation = operations
                 .ofTimeline()

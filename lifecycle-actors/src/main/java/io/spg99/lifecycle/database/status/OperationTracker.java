@@ -66,7 +66,7 @@ public final class OperationTracker {
     private List<String> advance(Existing database) {
         List<LongOperation> all = StateOperations.running(database, actor.services());
         for (LongOperation now : all) {
-            // The first state of an operation tells best what it is about.
+            // The first record of an operation describes it best.
             keep(running.getOrDefault(now.id(), now)
                     .withProgress(now.progress())
                     .withUpgrade(now.upgrade()));

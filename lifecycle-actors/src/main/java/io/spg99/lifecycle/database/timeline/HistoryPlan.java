@@ -202,7 +202,7 @@ public record HistoryPlan(Existing database, Measures known) {
         });
     }
 
-    /** The layers that a restored database still shares with its former timelines. */
+    /** Returns the size of the layers that a restored database still shares with its former timelines. */
     private long inheritedBytes() {
         return database.spec().from().isPresent()
                 ? 0

@@ -163,7 +163,10 @@ public record PointPlan(Existing database) {
         return name;
     }
 
-    /** Returns the point that is deleted first. No point gives way to a period whose own point is still missing. */
+    /**
+     * Returns the point that is deleted first. No point is deleted in favour of a period whose own point is still
+     * missing.
+     */
     public Optional<RestorePoint> nextToDelete() {
         Instant missing = database.duePoint().map(DuePoint::periodEnd).orElse(Instant.MAX);
         return database.timelines().points().stream()

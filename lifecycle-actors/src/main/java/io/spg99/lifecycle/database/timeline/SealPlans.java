@@ -211,7 +211,7 @@ public final class SealPlans {
                 .with(new Measures.Archive(end, now, 0, 0));
     }
 
-    /** A move to another group, with every commit, brings nothing back. */
+    /** A move to another group keeps every commit, so it brings back no earlier login. */
     public static Replacement moved(DatabaseSpec database, Sealed sealed) {
         return new Replacement(
                 Replacement.Kind.MOVE,

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * Has a timeline sealed, and gives the catalog its logins. If the seal has not stored the logins, only the first writer
- * can send them. Each method can be repeated, and its stages run outside the actor.
+ * Asks for the seal of a timeline, and gives the catalog its logins. If the seal has not stored the logins, only the
+ * first writer can send them. Each method can be repeated, and its stages run outside the actor.
  */
 public final class Seals {
 

@@ -201,7 +201,9 @@ public final class ClientDemand {
         }
     }
 
-    /** Takes a writer's word, and tells the catalog, from which the Reconciler learns it after a restart. */
+    /**
+     * Records what a writer has reported, and tells the catalog, from which the Reconciler learns it after a restart.
+     */
     public CompletionStage<Done> onSubscribed(boolean enabled) {
         subscribed = enabled;
         if (enabled) {
@@ -296,7 +298,7 @@ public final class ClientDemand {
         return inBackground ? Optional.of(GenerationSpec.FOR_JOBS) : wantedSince;
     }
 
-    /** A wake on request has no client that says since when it waits. */
+    /** Keeps the place in the queue, because a wake on request has no client whose waiting time could give it. */
     public void keepPlace(Instant since) {
         wantedSince = Optional.of(since);
     }

@@ -438,7 +438,7 @@ public final class Boot {
         }
         wake.ifPresent(ColdStarts.Wake::mark);
         become(starting.accepts(accepting.writer()));
-        // A login ahead of time would find the roles as they were, and the agent's commit waits for the Safekeepers.
+        // An early login would see the roles before their change, and the agent's commit waits for the Safekeepers.
         if (accepting.changesRoles()) {
             quorum.followWriter(database, accepting.writer());
             return DatabaseStep.NOTHING;

@@ -89,7 +89,7 @@ public final class Restarting {
         return DatabaseStep.act(() -> open.add(request));
     }
 
-    /** The later request counts, so the database stays asleep. */
+    /** The stop is the later request, so it wins and the database stays asleep. */
     public void onStopRequested() {
         open.forEach(request -> actor.answer(
                 request.replyTo(), new DatabaseReply.Conflict("the database was stopped during its restart")));
@@ -199,7 +199,7 @@ public final class Restarting {
                 : actor.ignoreStale(DatabaseTimer.RESTART_DEADLINE);
     }
 
-    /** A young writer that ends on request is no early crash. */
+    /** A writer that is restarted soon after its start must not count as an early crash. */
     private void avoidBackOff() {
         computes.clearReady();
     }

@@ -125,7 +125,7 @@ public final class Stopping {
         };
     }
 
-    /** Gateways end all sessions of a database only for the reason that a deletion gives. */
+    /** Gives the reason of a deletion, because Gateways end all sessions of a database for no other reason. */
     public DatabaseStep.Go onDisconnect(Existing database, ActorRef<DatabaseReply> replyTo) {
         if (database.lifecycle() == Lifecycle.BOOTING || database.scaleState().pastTheWriter()) {
             return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is starting a server: try again"));

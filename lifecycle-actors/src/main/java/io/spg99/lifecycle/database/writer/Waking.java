@@ -41,7 +41,7 @@ public record Waking(
     public DatabaseStep.Go onStart(Existing database, boolean subscribed, ActorRef<DatabaseReply> replyTo) {
         demand.clearOnlyJobs();
         demand.onCustomerWaits(database);
-        // A writer that is ready reports for itself, and its word may be newer.
+        // A ready writer reports its subscriptions itself, and its report may be newer.
         if (subscribed && database.lifecycle() != Lifecycle.READY) {
             demand.expectSubscribed();
         }

@@ -23,11 +23,11 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares SQL logins that end with the tenant's password, and measures what many of them leave when they expire. */
+/** Compares temporary logins with the tenant's password, and measures what many of them leave when they expire. */
 @Command(
         name = "logins",
         footer = "spg99 bench logins --logins 1000",
-        description = "Speed of logins that end, beside the tenant's, and what expired ones leave.")
+        description = "Speed of temporary logins, beside the tenant's, and what expired ones leave.")
 public final class LoginsBench extends Benchmark {
 
     private static final int CLIENTS = 4;

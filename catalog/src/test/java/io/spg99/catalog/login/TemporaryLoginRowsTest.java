@@ -57,7 +57,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The logins that end, in a catalog whose clock the test moves and whose server it can cut off. */
+/** The temporary logins, in a catalog whose clock the test moves and whose server it can cut off. */
 @Slow.Control
 class TemporaryLoginRowsTest {
 

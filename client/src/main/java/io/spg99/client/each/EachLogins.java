@@ -48,7 +48,7 @@ record EachLogins(String user, List<String> passwords) {
                         .anyMatch(known -> text.contains(":" + known + "@") || text.contains("assword=" + known));
     }
 
-    /** The passwords of other branches and of logins that end are not known, but their users show the tenant. */
+    /** The passwords of other branches and of temporary logins are not known, but their users show the tenant. */
     private boolean hasUserWithPassword(String text) {
         return Pattern.compile("://%1$s:[\\w-]|\\buser=%1$s\\b.*\\bpassword=[\\w-]"
                         .formatted("(?:spg99_\\p{XDigit}+\\.)?" + Pattern.quote(user)))

@@ -145,7 +145,7 @@ public final class Endpoint {
         return get("user");
     }
 
-    /** Returns the role of the sessions on SPG99. The user of an owner's login that ends is its ID, a dot and that role. */
+    /** Returns the sessions' role on SPG99. The user of an owner's temporary login is its ID, a dot and that role. */
     public String role() {
         return user().replaceFirst("^spg99_\\p{XDigit}+\\.", "");
     }

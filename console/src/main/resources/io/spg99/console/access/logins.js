@@ -1,4 +1,4 @@
-// SQL logins that end: the dialog that creates one, and the list of a database's logins.
+// Temporary logins: the dialog that creates one, and the list of a database's logins.
 
 import { html, nothing } from 'lit-html';
 import { post, remove } from '../api/api.js';

@@ -185,7 +185,7 @@ export class RolesPage {
   /** @param {string} name of a role @param {string} [password] known only just after it was set */
   showDsn(name, password) {
     const owner = this.found?.owner;
-    // The user of a login that ends is not the owner's name.
+    // The user of a temporary login is not the owner's name.
     const ownerName = this.found?.roles.find((role) => role.isOwner)?.name;
     if (owner) {
       const isOwner = name === ownerName;

@@ -121,7 +121,7 @@
 
 /** @typedef {{name: string, plugin: string, active: boolean, lag_bytes: number, retained_bytes: number, warning: string | null}} Slot */
 
-/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string, ca_certificate?: string, ca_file?: string, login?: {sql: string, expires_at: string}}} DatabaseCredentials  a branch's own, the tenant's, or a login that ends */
+/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string, ca_certificate?: string, ca_file?: string, login?: {sql: string, expires_at: string}}} DatabaseCredentials  a branch's own, the tenant's, or a temporary login */
 
 /**
  * @typedef {object} Key

@@ -154,7 +154,7 @@ public final class TenantRoutes {
         if (!request.key().seesPasswords()) {
             throw ApiError.forbidden(
                     "this API key is limited, so it cannot see the tenant's password: ask for the connection string"
-                            + " of one database, which has a login that ends",
+                            + " of one database, which has a temporary login",
                     Map.of("lasting", false));
         }
         return targets.tenant(request)

@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A SQL login that ends. Its user is no role of PostgreSQL: the Gateway maps it to one, in a single database.
+ * Describes a temporary login. Its user is no role of PostgreSQL: the Gateway maps it to one, in a single database.
  *
  * @param readOnly whether its sessions cannot write
  * @param person whose sign-in has made it

@@ -70,7 +70,7 @@ public final class GatewayFixture {
     /** The roles that can log in beside the owner, with the same password. */
     public final Set<String> roles = ConcurrentHashMap.newKeySet();
 
-    /** The logins that end, by user. They have the same password. */
+    /** The temporary logins, by user. They have the same password. */
     public final Map<String, TenantDirectory.Tenant> logins = new ConcurrentHashMap<>();
 
     /** Each question about valid logins is answered when its stage from here completes. */

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How a Gateway treats logins that end. This server cannot enforce read-only sessions: SqlLoginsIT has readers. */
+/** How a Gateway treats temporary logins. This server cannot enforce read-only sessions: SqlLoginsIT has readers. */
 class TemporaryLoginsTest extends RolesFixture {
 
     private static final Duration LONG = Duration.ofHours(1);

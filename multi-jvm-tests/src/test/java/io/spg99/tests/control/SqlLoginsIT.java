@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
 
-/** SQL logins that end, from the API and the command line to PostgreSQL. */
+/** Temporary logins, from the API and the command line to PostgreSQL. */
 @Slow.Control
 @ExtendWith(SharedDev.class)
 class SqlLoginsIT {

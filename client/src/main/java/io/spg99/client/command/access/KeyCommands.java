@@ -39,7 +39,7 @@ public final class KeyCommands {
                         .option(
                                 "--expires TIME",
                                 "When it and its logins expire: a date, a time, or a duration such as 30d.")
-                        .option("--sql ACCESS", "Limit it to logins that end, with none, read, owner or role:NAME.")
+                        .option("--sql ACCESS", "Limit it to temporary logins, with none, read, owner or role:NAME.")
                         .option(
                                 "--lasting",
                                 "With --expires or --sql owner: let it see stored passwords and create keys.")

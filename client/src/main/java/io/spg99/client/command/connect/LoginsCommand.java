@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** The SQL logins that end: the options of {@code dsn} that create one, and the command {@code logins}. */
+/** The temporary logins: the options of {@code dsn} that create one, and the command {@code logins}. */
 public final class LoginsCommand {
 
     private static final String EXPIRES = "--expires";
@@ -28,16 +28,16 @@ public final class LoginsCommand {
         return Command.of(
                         "logins",
                         "TENANT/DB",
-                        "List a database's SQL logins that end, or revoke one.",
+                        "List a database's temporary logins, or revoke one.",
                         LoginsCommand::run)
                 .option("--revoke ID", "Revoke the login with this ID or user, and end its sessions.")
                 .examples("acme/shop", "acme/shop --revoke 3f9c2a7d41b08e65c0de");
     }
 
     static Command withOptions(Command dsn) {
-        return dsn.option(EXPIRES + " TIME", "Create a login for this database that ends then (default: 8h).")
-                .option(READ_ONLY, "Create a login that ends, and that can only read.")
-                .option(ROLE + " NAME", "Create a login that ends, and that uses this role instead of the owner.");
+        return dsn.option(EXPIRES + " TIME", "Create a temporary login with this expiry (default: 8h).")
+                .option(READ_ONLY, "Create a temporary login that can only read.")
+                .option(ROLE + " NAME", "Create a temporary login that uses this role instead of the owner.");
     }
 
     /** Creates the login that the options ask for, if they do. The answer has its password. */
@@ -104,7 +104,7 @@ public final class LoginsCommand {
             call.say("This API key is limited, so it sees only its own logins.");
         } else if (logins.isEmpty()) {
             call.say(
-                    "There is no login that ends. 'spg99 dsn %s --expires 1h' creates one.".formatted(call.database()));
+                    "There is no temporary login. 'spg99 dsn %s --expires 1h' creates one.".formatted(call.database()));
         }
     }
 }

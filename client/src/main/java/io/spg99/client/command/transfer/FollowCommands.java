@@ -131,7 +131,7 @@ public final class FollowCommands {
         }
         if (limited.isPresent()) {
             call.say(
-                    "This connection string has a login that ends, so do not give it to the application. 'spg99 dsn %s' prints one that stays if the key is lasting."
+                    "This connection string has a temporary login, so do not give it to the application. 'spg99 dsn %s' prints a permanent one if the key is lasting."
                             .formatted(call.database()));
         }
         String uri = dsn.printedUri(call);

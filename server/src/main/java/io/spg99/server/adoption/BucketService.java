@@ -35,7 +35,7 @@ public final class BucketService {
 
     private static final int DESCRIBED_AT_ONCE = 8;
 
-    /** Any of them can also be answered with {@link Refusal} or {@link Failed}. */
+    /** A request to the service. Each can also be answered with {@link Refusal} or {@link Failed}. */
     public sealed interface Command extends StorageMessage {
         ActorRef<Answer> replyTo();
     }
@@ -57,7 +57,7 @@ public final class BucketService {
 
     record Deleted() implements Answer {}
 
-    /** A repetition gets the same answer. */
+    /** A refusal that is final, because a repeated request gets the same answer. */
     record Refusal(String reason) implements Answer {
         Refusal {
             reason = MessageBounds.text(reason);

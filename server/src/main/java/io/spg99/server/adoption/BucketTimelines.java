@@ -101,7 +101,7 @@ public final class BucketTimelines {
         deletion.delete(id);
     }
 
-    /** No database has the timeline, so its id takes the place of the database's id and name. */
+    /** Finds the timeline's end. No database uses the timeline, so its ID stands in for the database's ID and name. */
     private LocatedMoment endOf(Base base) throws IOException {
         Commits commits = new CommitReader(objects).read(base.timeline(), Instant.now(), Optional.empty(), 1);
         String id = base.timeline().timeline().value();

@@ -24,15 +24,15 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  * Compares the bucket with the journal, on a control node.
  *
  * <p>The order of the reads keeps a timeline that is in use out of the result. The journal names a timeline before its
- * first object is written, and until the marker of its deletion is. So the bucket is listed first, then the journal is
- * read, and then the markers are checked.
+ * first object is written, and keeps naming it until its deletion marker is written. So the bucket is listed first,
+ * then the journal is read, and then the markers are checked.
  */
 public final class TimelineSearch implements UnknownTimelines {
 
-    /** Describing one takes several requests to the bucket, and a recovery leaves only a few. */
+    /** Describing a timeline takes several requests to the bucket, and a recovery leaves only a few. */
     private static final int MOST_LISTED = 100;
 
-    /** Shorter than the API's limit for a request. */
+    /** This limit is shorter than the API's limit for a request. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(30);
 
     private final ActorSystem<?> system;

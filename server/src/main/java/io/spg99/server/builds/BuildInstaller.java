@@ -59,7 +59,7 @@ public final class BuildInstaller {
     public AddedBuild install(PostgresMajor major, boolean postgis) throws IOException {
         String plain = "conda-forge-" + major;
         String spatial = plain + "-postgis";
-        // Databases may use PostGIS by now.
+        // PostGIS stays installed, because databases may use it by now.
         boolean withPostgis = postgis || Files.exists(target().resolve(spatial));
         String entry = withPostgis ? spatial : plain;
         try (FileChannel file = lockFile()) {
@@ -74,7 +74,7 @@ public final class BuildInstaller {
     }
 
     /**
-     * Does the same for one major version.
+     * Like {@link #register(Path)}, but for one major version.
      *
      * @return empty if only {@link #addClients} can use the directory, which is all that an import needs
      */
@@ -103,7 +103,7 @@ public final class BuildInstaller {
     /**
      * Adds pg_dump and pg_restore of another major version, and returns their full version.
      *
-     * @param directory of an installation; empty for conda-forge's
+     * @param directory the installation to use; empty to install conda-forge's
      */
     public String addClients(int major, Optional<Path> directory) throws IOException {
         String entry = BuildDirectories.CLIENT + major;
@@ -204,7 +204,7 @@ public final class BuildInstaller {
                 .orElseThrow(() -> new UserError("name the directory for builds in " + BuildDirectories.VARIABLE));
     }
 
-    /** People also name /usr, or the directory of the programs. */
+    /** Users may also name /usr or the directory of the programs, instead of the installation's directory. */
     private static Optional<Path> clientHome(Path named, int major) {
         return Stream.of("lib/postgresql/" + major, "pgsql-" + major, ".", "..")
                 .map(below -> named.toAbsolutePath().resolve(below).normalize())

@@ -20,8 +20,8 @@ final class CondaForge {
     private CondaForge() {}
 
     /**
-     * The server's packages. distribution/postgres.sh reads the same file. ICU is pinned because its version is part of
-     * the build's name, and machines that install at different times must get the same build.
+     * Returns the server's packages. distribution/postgres.sh reads the same file. ICU is pinned because its version is
+     * part of the build's name, and machines that install at different times must get the same build.
      */
     static List<String> server(PostgresMajor major, boolean postgis) {
         List<String> packages = new ArrayList<>(List.of("postgresql=" + major));

@@ -75,7 +75,10 @@ public final class CertificateRegistry implements ReplicatedRegistry.Subject<Cer
     private final ReplicatedRegistry<CertificateRecords> registry;
     private final ActorContext<ReplicatedRegistry.Message<CertificateRecords>> context;
 
-    /** Each certificate is taken over once, or two nodes with copies of one directory would take turns for ever. */
+    /**
+     * Each certificate is taken over once, because otherwise two nodes with copies of one directory would take turns
+     * for ever.
+     */
     private final Set<BigInteger> takenOver = new HashSet<>();
 
     private final Repetition repetition = new Repetition();
@@ -88,7 +91,7 @@ public final class CertificateRegistry implements ReplicatedRegistry.Subject<Cer
     /** @param records what this node's file contains */
     public static Behavior<ReplicatedRegistry.Message<CertificateRecords>> create(
             String name, CertificateRecords records, Ports ports) {
-        // Starting from no records writes those that were read once more, which restores a missing pki/revoked.
+        // The copy starts empty, so the records that were read are written again. That restores a missing pki/revoked.
         StoredCopy<CertificateRecords> file = new StoredCopy<>(
                 CertificateRecords.EMPTY,
                 ports.store(),
@@ -185,7 +188,7 @@ public final class CertificateRegistry implements ReplicatedRegistry.Subject<Cer
 
     private void onDigest(Digest digest) {
         if (registry.answerDigest(digest.digest(), digest.from())) {
-            // This node may be the one that lacks something, and gets it only for a digest of its own.
+            // This node may be the one that lacks records, and it gets them only in answer to its own digest.
             repetition.onChange();
         }
     }

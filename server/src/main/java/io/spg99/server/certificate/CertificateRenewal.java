@@ -24,17 +24,18 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
  * Runs on each node without the CA's key, and asks a control node for new certificates when half the life of the old
- * ones is over. Whatever
- * goes wrong, it is tried again later, for a year.
+ * ones is over. After any failure it tries again later, and it has a year to succeed.
  */
 final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Message> {
 
     static final Duration LOOK_EVERY = Duration.ofHours(6);
 
-    /** A jump of the clock can make a certificate invalid, so it is followed by a look within this time. */
+    /**
+     * A jump of the clock can make a certificate invalid, so the certificates are checked within this time after one.
+     */
     static final Duration WATCH_CLOCK_EVERY = Duration.ofSeconds(5);
 
-    /** A control node that has not heard yet that this one is a member gives no answer: it is asked again then. */
+    /** A control node does not answer until it knows that this node is a member. It is asked again after this time. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
 
     sealed interface Message {}
@@ -49,11 +50,11 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
         INSTANCE
     }
 
-    /** @param requests with keys that are new; none if nothing is due */
+    /** @param requests the signing requests, with new keys; empty if no certificate is due */
     private record Due(Map<String, SigningRequest> requests, List<String> hosts, Instant validSince)
             implements Message {}
 
-    /** @param requests that {@code certificates} are for: those of another question have other keys */
+    /** @param requests those that {@code certificates} answer; the requests of another attempt have other keys */
     private record Given(Map<String, SigningRequest> requests, Map<String, String> certificates) implements Message {}
 
     private record Done(String outcome) implements Message {}
@@ -67,9 +68,11 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
     private Optional<ActorRef<CertificateIssuer.Request>> issuer = Optional.empty();
 
     /**
-     * @param names    of the identities that the node needs
-     * @param hosts    by which clients reach the node; a certificate that lacks one is renewed at once
-     * @param blocking for files
+     * Creates the actor.
+     *
+     * @param names the identities that the node needs
+     * @param hosts the names by which clients reach the node; a certificate that lacks one is renewed at once
+     * @param blocking runs the work on files
      */
     static Behavior<Message> create(
             IssuedIdentities identities, Collection<String> names, List<String> hosts, Executor blocking, Clock clock) {
@@ -127,7 +130,7 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
         return this;
     }
 
-    /** The issuer's clock may be corrected a little later than this one, so it looks twice. */
+    /** Checks the certificates twice after a jump of the clock, because the issuer's clock may be corrected later. */
     private void lookAfterJump() {
         if (jumps.hasJumped()) {
             look();

@@ -9,7 +9,7 @@ import io.spg99.server.settings.RoleCertificates;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Starts what keeps a node's certificates valid. */
+/** Starts the actors and tasks that keep a node's certificates valid. */
 public final class CertificateUpkeep {
 
     private CertificateUpkeep() {}

@@ -33,7 +33,7 @@ final class OwnRenewal {
     /** Throws nothing, because an exception would end the schedule. */
     static void renew(PlatformPki authority, Supplier<List<String>> hosts) {
         try {
-            // All roles, because the API also shows a Gateway's certificate.
+            // The certificates of all roles are renewed, because the API also shows a Gateway's certificate.
             authority.renewDue(RoleCertificates.names(NodeRole.OF_NODES), hosts.get());
         } catch (IOException | RuntimeException e) {
             LOG.warn("certificates were not renewed, trying again in {}", CertificateRenewal.LOOK_EVERY, e);

@@ -106,7 +106,10 @@ public final class Revocations {
                 .spawn(CertificateRegistry.create(name, file.read(), ports), "certificate-registry", OnFailure.RESTART);
     }
 
-    /** Only clients check the certificate that is shown to them, and they have no list of revoked ones. */
+    /**
+     * The certificate that clients see cannot be revoked, because only clients check it, and they have no revocation
+     * list.
+     */
     private static boolean isRevocable(String identity) {
         return !identity.equals(PlatformPki.GATEWAY_SERVER);
     }
@@ -121,7 +124,7 @@ public final class Revocations {
         return List.copyOf(certificates);
     }
 
-    /** The node's open connections would keep it in the cluster, but it could open no new one. */
+    /** Leaves the cluster. The node's open connections would keep it a member, but it could open no new one. */
     private static void leave(ActorSystem<?> system) {
         Cluster cluster = Cluster.get(system);
         LOG.error("this node was removed and its certificates are revoked, so it leaves the cluster");

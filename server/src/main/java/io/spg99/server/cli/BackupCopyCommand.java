@@ -87,7 +87,7 @@ final class BackupCopyCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    /** Demands a unit, because a bare number would mean milliseconds. */
+    /** Parses a duration. It requires a unit, because a bare number would mean milliseconds. */
     static final class Time implements CommandLine.ITypeConverter<Duration> {
 
         @Override
@@ -109,7 +109,8 @@ final class BackupCopyCommand implements Callable<Integer> {
         PlatformSite site = RecoverySite.of(Optional.ofNullable(data), Optional.ofNullable(config));
         BackupCopy copy = new BackupCopy(
                 site, CopyTarget.of(site, to), Optional.ofNullable(platform), keepDeleted, archiveLag, this::say);
-        // As the field's default, this would start the log before any command has chosen its directory.
+        // The default is applied here. As the field's default, it would start the log before a command has chosen the
+        // log's directory.
         Duration period = Objects.requireNonNullElse(verifyWithin, CopyPass.VERIFY_WITHIN);
         if (every != null) {
             copy.repeat(every, period);
@@ -121,7 +122,7 @@ final class BackupCopyCommand implements Callable<Integer> {
         return Objects.requireNonNull(spec).commandLine();
     }
 
-    /** The lines quote what is in the bucket. */
+    /** Prints a line without control characters, because the lines quote the bucket's content. */
     private void say(String line) {
         commandLine().getOut().println(ShownText.harmless(line));
         commandLine().getOut().flush();

@@ -32,7 +32,7 @@ public final class ConsoleLog extends UnsynchronizedAppenderBase<ILoggingEvent> 
     private static final String TEXT = "text";
     private static final String JSON = "json";
 
-    /** Their lines of level INFO tell of members, or of the end of a problem. */
+    /** The INFO lines of these loggers report changes of membership, or the end of a problem. */
     private static final Set<String> NOTABLE =
             Set.of("membership", "io.spg99.operations.health.HealthCollector", "io.spg99.server.health.HealthChecks");
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options with which {@code spg99 dev} stands in for the postgres image. */
+/** The options with which {@code spg99 dev} replaces the Docker image {@code postgres}. */
 final class ImageOptions {
 
     @Option(

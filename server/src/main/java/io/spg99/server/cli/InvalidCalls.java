@@ -18,7 +18,7 @@ final class InvalidCalls implements IParameterExceptionHandler {
         CommandLine command = invalid.getCommandLine();
         CommandSpec spec = command.getCommandSpec();
         String help = "see '%s --help'".formatted(spec.qualifiedName());
-        // A mistyped option comes first, also when the exception is about the required option that it was meant to be.
+        // A mistyped option is reported first, even if the exception is about the required option that the user meant.
         String message = command.getUnmatchedArguments().stream()
                 .findFirst()
                 .map(word -> unknown(spec, word, help))

@@ -84,7 +84,7 @@ final class RecoverCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    /** Demands a unit, because a bare number would mean bytes. */
+    /** Parses a size. It requires a unit, because a bare number would mean bytes. */
     static final class Size implements CommandLine.ITypeConverter<Long> {
 
         @Override
@@ -134,7 +134,7 @@ final class RecoverCommand implements Callable<Integer> {
         return Optional.ofNullable(System.console());
     }
 
-    /** The lines quote what is in the bucket. */
+    /** Prints a line without control characters, because the lines quote the bucket's content. */
     private void say(String line) {
         if (spec != null) {
             spec.commandLine().getOut().println(ShownText.harmless(line));

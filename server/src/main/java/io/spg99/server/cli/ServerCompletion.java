@@ -41,7 +41,7 @@ final class ServerCompletion {
                 .filter(OptionSpec::hidden)
                 .flatMap(option -> Stream.of(option.names()))
                 .toList();
-        // Options wait for their dash, so that the shell offers files where there is no other word.
+        // Options are offered only after a dash, so that the shell offers files where there is no other word.
         return found.stream()
                 .map(CharSequence::toString)
                 .filter(word -> !hidden.contains(word))

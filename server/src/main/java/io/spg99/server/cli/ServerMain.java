@@ -88,7 +88,9 @@ public final class ServerMain {
                         .toList();
     }
 
-    /** An alias of picocli would also appear in the help and among the suggestions. */
+    /**
+     * Replaces {@code ls} with {@code list}. A picocli alias would also appear in the help and among the suggestions.
+     */
     private static String[] withListForLs(CommandLine commands, List<String> words) {
         String[] all = words.toArray(String[]::new);
         if (all.length > 1 && all[1].equals("ls")) {
@@ -107,7 +109,7 @@ public final class ServerMain {
             commandLine.addSubcommand(subcommand);
         }
         formatExamples(commandLine);
-        // Beside --help or --version, picocli would overlook an unknown word.
+        // With --help or --version, picocli would ignore an unknown word.
         commandLine.setExecutionStrategy(parsed -> {
             for (CommandLine command : parsed.asCommandLineList()) {
                 if (!command.getUnmatchedArguments().isEmpty()) {

@@ -1,4 +1,4 @@
 package io.spg99.server.cli;
 
-/** A command of {@code ./spg99} that another jar brings (found as a service): benchmarks, verification. */
+/** A command of {@code ./spg99} that another jar provides as a service, such as the benchmarks. */
 public interface Subcommand extends Runnable {}

@@ -104,7 +104,7 @@ public final class ComputeRole {
     private final DatabaseMoves moves;
     private final CompletableFuture<Void> open = new CompletableFuture<>();
 
-    /** These have no catalog and no metering, because the system database starts before either exists. */
+    /** These services have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
 
     /** Until the catalog is open, no commit counts as routine. */
@@ -192,7 +192,8 @@ public final class ComputeRole {
                                         id -> ListenerService.awaitListeners(node.system(), id, LISTENERS_LIMIT))),
                 moves.states());
         moves.start(node, databases);
-        // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.
+        // The node takes databases only after its warm-up. A node without seeds skips that, because it is alone and no
+        // database moves to it.
         CompletionStage<?> warm = node.settings().member().seeds().isEmpty()
                 ? CompletableFuture.completedStage(true)
                 : DatabaseWarmUp.run(node.system(), services, node.resources().blocking());

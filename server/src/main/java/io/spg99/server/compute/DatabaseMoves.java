@@ -37,7 +37,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 /** Starts and connects the parts of a compute node that place databases on nodes and move them between nodes. */
 final class DatabaseMoves implements GenerationHost.Listener {
 
-    /** The time that the databases get which had not moved when the drain's patience ended. */
+    /** The extra time for the databases that have not moved when the drain's timeout ends. */
     private static final Duration LAST_MOVES = Duration.ofSeconds(5);
 
     private record Started(ShardedDatabases databases, ActorRef<Evacuation.Message> evacuation) {}
@@ -116,7 +116,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     /**
      * Returns the IDs of the tenants' awake databases on this node.
      *
-     * @param withRemoteWriters whether a database counts whose actor is here and whose writer is on another node
+     * @param withRemoteWriters whether to include databases whose actor is here and whose writer is on another node
      */
     synchronized Set<String> databases(boolean withRemoteWriters) {
         return Stream.concat(

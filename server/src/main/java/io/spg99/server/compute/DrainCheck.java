@@ -18,7 +18,7 @@ public final class DrainCheck {
 
     private static final Duration CATALOG_INTERVAL = Duration.ofSeconds(5);
 
-    /** The time that databases get for their move after the drain's patience has ended. */
+    /** The extra time that databases get for their move after the drain's timeout. */
     private static final Duration LAST_MOVES = Duration.ofSeconds(30);
 
     private static final int MOST_NAMED = 3;
@@ -44,7 +44,7 @@ public final class DrainCheck {
     private final Supplier<CompletionStage<Set<String>>> catalog;
     private final Duration limit;
 
-    /** Since when the databases have had a node to move to. */
+    /** The time since which the databases have had a node to move to. */
     private Instant movingSince;
 
     private Instant nextQuery = Instant.MIN;

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * Begins timelines on the shared base image; what belongs to one timeline alone is below {@code timelines/<id>/}.
+ * Creates timelines on the shared base image. The objects of a single timeline are below {@code timelines/<id>/}.
  *
  * @param forget makes the Pageserver write nothing more for a timeline
  */

@@ -108,7 +108,7 @@ final class SourcePolicies {
                 : Stream.empty();
     }
 
-    /** Their ports may have been chosen at random, so only the operating system knows them. */
+    /** Finds this machine's nodes. Their ports may be random, so only the operating system knows them. */
     private static Stream<ProcessHandle> localNodes() {
         return Stream.concat(
                 Stream.of(ProcessHandle.current()),
@@ -118,7 +118,7 @@ final class SourcePolicies {
                                 .find()));
     }
 
-    /** Other nodes are taken to have the same ports as this one. */
+    /** Other nodes are assumed to have the same ports as this one. */
     private boolean mayListen(Member node, int port) {
         boolean runsServers = node.hasRole(NodeRole.COMPUTE.word()) || node.hasRole(NodeRole.GENERATION.word());
         return internalPorts.contains(port)

@@ -31,7 +31,9 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes other machines nodes of this platform: their roles alone decide what they are given. */
+/**
+ * Admits other machines as nodes of this platform. A node's roles alone decide which secrets and certificates it gets.
+ */
 final class JoinAdmission implements NodeAdmission {
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinAdmission.class);

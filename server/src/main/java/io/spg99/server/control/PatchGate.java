@@ -9,8 +9,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * Says yes to a storage node of release 0.6.0, which asks a control node before it stores patches or cuts lineages. That
- * release knows the keys and the messages by this class's name.
+ * Always gives permission to a storage node of release 0.6.0, which asks a control node before it stores patches or
+ * cuts lineages. That release knows the keys and the messages by this class's name.
  */
 final class PatchGate {
 

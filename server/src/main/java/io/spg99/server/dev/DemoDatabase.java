@@ -17,7 +17,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** The database that a new user finds ready, made the way a user makes one: through the API. */
+/** Creates the database that a new user finds ready. It uses the API, as a user does. */
 final class DemoDatabase {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -41,7 +41,7 @@ final class DemoDatabase {
         this.key = key;
     }
 
-    /** Makes tenant and database unless they are there. */
+    /** Creates the tenant and the database unless they exist. */
     static void make(String url, String key, String tenant, FirstDatabase first) throws IOException {
         try (HttpClient http = HttpClient.newHttpClient()) {
             DemoDatabase demo = new DemoDatabase(http, url, key);
@@ -55,7 +55,7 @@ final class DemoDatabase {
         }
     }
 
-    /** Gives the database an idle timeout, if it is there. */
+    /** Sets the database's idle timeout, if the database exists. */
     static void setIdleTimeout(String url, String key, String tenant, String database, String timeout)
             throws IOException {
         try (HttpClient http = HttpClient.newHttpClient()) {
@@ -115,8 +115,7 @@ final class DemoDatabase {
         try {
             long end = System.nanoTime() + LIMIT.toNanos();
             HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
-            // On a busy machine the first answers take longer than the API waits. All that is asked here may be asked
-            // again.
+            // On a busy machine, the first requests exceed the API's time limit. Every request here is safe to repeat.
             while (response.statusCode() == UNAVAILABLE && System.nanoTime() < end) {
                 LockSupport.parkNanos(ASK_AGAIN.toNanos());
                 response = http.send(request, HttpResponse.BodyHandlers.ofString());

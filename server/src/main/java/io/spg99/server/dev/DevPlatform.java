@@ -56,8 +56,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The whole platform in this process: a journal's PostgreSQL, one node with every role, and a demo database. The
- * Safekeepers may be processes of their own instead, which join this one's cluster.
+ * Runs the whole platform in this process: one node with every role, and a demo database. The Safekeepers may be
+ * separate processes instead, which join this process's cluster.
  */
 public final class DevPlatform {
 
@@ -133,7 +133,7 @@ public final class DevPlatform {
     /**
      * Starts everything and returns when the API answers; {@link #open} does the rest.
      *
-     * @param progress told of each step that may take more than a moment
+     * @param progress is told of each step that may take more than a moment
      * @throws UserError if the user must change something first
      */
     public static DevPlatform start(Options given, FirstDatabase first, StockOptions stock, Consumer<String> progress)
@@ -181,7 +181,7 @@ public final class DevPlatform {
             NodeDirectory directory,
             Consumer<String> progress)
             throws IOException {
-        // Before the first logger is made.
+        // This must be set before the first logger is made.
         System.setProperty("spg99.log.dir", directory.logs().toString());
         try {
             OsUser user = OsUser.forPostgres();
@@ -289,7 +289,9 @@ public final class DevPlatform {
             return apiKey;
         }
 
-        /** An option is easily forgotten, and the errors that follow would not say why they come. */
+        /**
+         * Warns at the start, because the option is easily forgotten, and the later errors would not name the cause.
+         */
         private void warnIfPostgresHomeIsGone() throws IOException {
             String home = SettingsFile.withDefaults(options.settings()).getString(SettingsFile.POSTGRES_HOME);
             if (home.isEmpty() && InstalledPostgres.forget(postgres.resolve("binaries"))) {
@@ -425,7 +427,7 @@ public final class DevPlatform {
                 .map(login -> new ConnectionLines(gateway(), login.pgUser(), login.password(), ca));
     }
 
-    /** Stops and wakes the demo database {@code rounds} times, for the sake of what the JVM learns by it. */
+    /** Stops and wakes the demo database {@code rounds} times, to train the JVM. */
     public void train(int rounds) throws IOException {
         String database = directory.demoName();
         Credentials login = node.control()
@@ -455,7 +457,7 @@ public final class DevPlatform {
         stop();
     }
 
-    /** Makes the end of the JVM (SIGINT, SIGTERM) an orderly one; it ends when {@link #stop} has returned. */
+    /** Makes SIGINT and SIGTERM shut the platform down cleanly. The JVM ends when {@link #stop} has returned. */
     public void stopAtJvmShutdown(Runnable before) {
         stopHook = node.shutdown().onJvmShutdown(() -> {
             before.run();

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 public record FirstDatabase(String name, Optional<Credentials> login, Optional<Path> init) {
 
-    /** PostgreSQL or the platform has a use for these names of roles. */
+    /** PostgreSQL or the platform reserves these role names. */
     private static final Pattern RESERVED = Pattern.compile("pg_.*|spg99.*|public|none");
 
     public static FirstDatabase demo(Optional<Path> init) {

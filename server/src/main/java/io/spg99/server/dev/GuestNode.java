@@ -31,12 +31,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs {@code spg99 node --roles}: a {@link Node} with one role, which joins {@code spg99 dev} on the same machine. The
- * process outlives {@code dev}. When that is gone, it starts a new node, which waits for the next {@code dev}.
+ * process outlives {@code dev}. When {@code dev} is gone, it starts a new node, which waits for the next {@code dev}.
  *
- * @param title       names the node in messages
+ * @param title names the node in messages
  * @param safekeepers the ID of its Safekeeper, if it has that role
- * @param pki         the directory with the CA of {@code dev}
- * @param say         receives progress messages, from any thread
+ * @param pki the directory with the CA of {@code dev}
+ * @param say receives progress messages, from any thread
  */
 public record GuestNode(
         String title,

@@ -29,7 +29,7 @@ record ServerParameters(PostgresBinaries binaries, OsUser user) {
 
     private static final Pattern FORM = Pattern.compile("[A-Za-z_][\\w$]*(\\.[A-Za-z_][\\w$]*)*=[^\\n]*");
 
-    /** Without these, other clients would get in than the user expects, or data would be missing. */
+    /** These parameters cannot be ignored, because unexpected clients would get in, or data would be missing. */
     private static final Map<String, String> ESSENTIAL = Map.of(
             "config_file", "give its parameters with -c",
             "hba_file|ident_file|ssl_ca_file|ssl_crl_.*",
@@ -41,7 +41,7 @@ record ServerParameters(PostgresBinaries binaries, OsUser user) {
             "unix_socket_permissions|unix_socket_group",
                     "the permissions of the socket's directory decide who connects");
 
-    /** The owner has a grant for these. */
+    /** The owner role has been granted the right to set these parameters. */
     private static final Set<String> GRANTED = Set.of("log_min_duration_statement", "session_replication_role");
 
     /** Any session may set these, but commits and logins depend on their defaults. */
@@ -49,10 +49,10 @@ record ServerParameters(PostgresBinaries binaries, OsUser user) {
             Set.of("synchronous_commit", "wal_sender_timeout", "local_preload_libraries", "password_encryption");
 
     /**
-     * Returns those that apply, and warns of the others. Blocks.
+     * Returns the parameters that apply, and warns of the others. Blocks.
      *
-     * @param given each as {@code NAME=VALUE}; the last of a name counts
-     * @throws UserError if PostgreSQL refuses one, or if the user must not do without it
+     * @param given each as {@code NAME=VALUE}; the last value of a name counts
+     * @throws UserError if PostgreSQL refuses one, or if it would be unsafe to ignore one
      */
     List<String> choose(List<String> given, Consumer<String> say) throws IOException {
         Map<String, String> parameters = parse(given);
@@ -113,7 +113,7 @@ record ServerParameters(PostgresBinaries binaries, OsUser user) {
         return parameters;
     }
 
-    /** Most parameters of a library need a superuser, but not those of these three. */
+    /** Most parameters of a library need a superuser, but not those of plpgsql, pg_trgm and postgres_fdw. */
     private boolean isOfApplication(String name) {
         String prefix = name.split("\\.", 2)[0];
         return name.contains(".")
@@ -122,7 +122,7 @@ record ServerParameters(PostgresBinaries binaries, OsUser user) {
                         || Files.notExists(binaries.libraries().resolve(prefix + ".so")));
     }
 
-    /** Has PostgreSQL set these parameters and show one. With a wrong value, no database would wake. */
+    /** Checks the parameters by having PostgreSQL set them and show one. With a wrong value, no database would wake. */
     private void requireAccepted(String shown, List<String> parameters) {
         List<String> arguments = new ArrayList<>(List.of("-C", shown, "-D", "/", "--config-file=/dev/null"));
         parameters.forEach(parameter -> arguments.add("--" + parameter));

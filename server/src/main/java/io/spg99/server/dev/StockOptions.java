@@ -106,7 +106,7 @@ public record StockOptions(Map<String, String> environment, List<String> paramet
         return environment.getOrDefault(name, "").strip();
     }
 
-    /** The environment has a password. */
+    /** Omits the environment, because it contains a password. */
     @Override
     public String toString() {
         return "StockOptions[sockets=" + sockets + "]";

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The directory that holds everything of one {@code dev} platform, locked while a program runs on it.
+ * The directory that holds all files of one node or {@code dev} platform. It is locked while a program runs on it.
  *
  * <pre>
  * spg99.json          what this directory is: format and instance id, and whether the demo database was made
@@ -62,7 +62,10 @@ public final class NodeDirectory implements AutoCloseable {
     private static final String API_KEY_PREFIX = "spg99_";
     private static final int FORMAT = 1;
 
-    /** The same files, of a platform that was recovered from its bucket. Programs that know no recoveries refuse it. */
+    /**
+     * The format of a platform that was recovered from its bucket. The files are the same, but programs without
+     * recoveries refuse it.
+     */
     private static final int FORMAT_RECOVERED = 2;
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -96,9 +99,9 @@ public final class NodeDirectory implements AutoCloseable {
     }
 
     /**
-     * Locks a data directory, which is made if it is not there.
+     * Locks a data directory, and creates it if it is missing.
      *
-     * @throws UserError if it is in use, not ours, or not writable
+     * @throws UserError if it is in use, belongs to another program, or is not writable
      */
     public static Locked lock(Path directory) {
         return lock(directory, false);
@@ -121,9 +124,9 @@ public final class NodeDirectory implements AutoCloseable {
     }
 
     /**
-     * Makes a locked directory ready for use. Whatever fails, it stays locked.
+     * Makes a locked directory ready for use. It stays locked after any failure.
      *
-     * @param reset forget everything in it first
+     * @param reset whether to delete its content first
      * @throws UserError if it is of another version, or not writable
      */
     public static NodeDirectory open(Locked locked, boolean reset) {
@@ -257,7 +260,7 @@ public final class NodeDirectory implements AutoCloseable {
         return !Files.getFileStore(part).equals(Files.getFileStore(root));
     }
 
-    /** Without what a new file system has. */
+    /** Lists a directory without the entries that a new file system has. */
     private static List<Path> contentOf(Path directory) throws IOException {
         return FileTree.children(directory).stream()
                 .filter(path -> !path.endsWith("lost+found"))
@@ -314,7 +317,7 @@ public final class NodeDirectory implements AutoCloseable {
                 return channel;
             }
         } catch (OverlappingFileLockException e) {
-            // Held by this very process: the same answer.
+            // This process holds the lock itself, which gets the same error.
         }
         channel.close();
         throw new UserError("another spg99 is running on %s: stop it first, or choose another directory with --data DIR"
@@ -350,7 +353,7 @@ public final class NodeDirectory implements AutoCloseable {
         return JSON.readTree(root.resolve(MARKER).toFile()).path(DEMO).asBoolean();
     }
 
-    /** The demo database was made: it is the user's from now on, also to delete. */
+    /** Records that the demo database was created. From now on it belongs to the user, who may delete it. */
     public void demoMade() throws IOException {
         changeMarker(marker -> marker.put(DEMO, true).without(INCOMPLETE));
     }
@@ -420,7 +423,7 @@ public final class NodeDirectory implements AutoCloseable {
         if (canReach.test(inside)) {
             return inside;
         }
-        // Passing through is enough for PostgreSQL; everything else in here is 0700 by itself.
+        // PostgreSQL only has to pass through this directory. Everything else in it has mode 0700.
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx--x--x"));
         // A disk that is mounted here may have another mode.
         openDirectory(inside);
@@ -432,7 +435,10 @@ public final class NodeDirectory implements AutoCloseable {
         return moveOutside(inside);
     }
 
-    /** Even an empty file cannot be created on a full disk, and the start may free some room. */
+    /**
+     * Tests for {@code noexec}. A failed test counts as passed, because a full disk refuses even an empty file, and the
+     * start may free some room.
+     */
     private static boolean allowsPrograms(Path directory) throws IOException {
         Path probe = directory.resolve(".probe");
         try {
@@ -471,7 +477,7 @@ public final class NodeDirectory implements AutoCloseable {
             }
         }
         for (Path path : FileTree.children(root)) {
-            // The marker last: until then the directory is known as ours.
+            // The marker is deleted last, so that the directory is recognized as ours until then.
             if (!path.endsWith(kept) && !path.endsWith(MARKER)) {
                 deletePart(root, path);
             }

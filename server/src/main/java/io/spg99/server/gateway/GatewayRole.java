@@ -147,7 +147,7 @@ public final class GatewayRole {
         }
     }
 
-    /** The node's actors have stopped, and the Gateway goes on. */
+    /** Tells the Gateway, which keeps running, that the node's actors have stopped. */
     public void onNodeStopped() {
         gateway.onNodeStopped();
     }

@@ -64,7 +64,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects the checks of {@code cluster.health} to this node, and keeps their results for {@link NodeHealth}. */
+/** Connects the checks of {@code operations.health} to this node, and keeps their results for {@link NodeHealth}. */
 final class HealthChecks {
 
     private static final Logger LOG = LoggerFactory.getLogger(HealthChecks.class);
@@ -216,7 +216,7 @@ final class HealthChecks {
         return canWriteWal;
     }
 
-    /** Whether this node's examination of itself does not end. */
+    /** Returns true if this node's self-check hangs. */
     boolean hangs() {
         return hangs;
     }
@@ -325,7 +325,7 @@ final class HealthChecks {
         ObjectStorageWatch.Probe probe = bucket.isPresent()
                 ? StorageProbes.bucket(bucket.get(), new ObjectStorageMetrics(resources.meters()))
                 : StorageProbes.directory(settings.objects(), resources::storage);
-        // Looking at a directory costs nothing.
+        // A local directory is checked each time, because that costs nothing.
         Duration interval = bucket.isPresent() ? limits.probeInterval() : Duration.ZERO;
         return Optional.of(
                 new ObjectStorageWatch(resources.requests(), probe, interval, System::nanoTime, resources::objects));

@@ -151,7 +151,7 @@ record NeededFiles(NodeSettings node, Config config) {
                 ObjectStorage.isLocal(config) ? Stream.empty() : Stream.of("spg99.object-storage.s3.ca-file");
         return Stream.of(Stream.of(OperatorCertificate.CERTIFICATE, OperatorCertificate.KEY), ofBucket, ofProviders)
                 .flatMap(settings -> settings)
-                // A pipe is no such file, and an empty setting names none.
+                // A pipe is not checked, and an empty setting names no file.
                 .filter(setting -> Files.isRegularFile(Path.of(config.getString(setting))))
                 .map(setting -> new StartFile(
                         Path.of(config.getString(setting)), "the file of " + setting, checkOf(setting), PUT_BACK))
@@ -180,7 +180,7 @@ record NeededFiles(NodeSettings node, Config config) {
         require(Files.readAllBytes(file).length > 0);
     }
 
-    /** @param named reading the settings also fails for one of these, which have their own faults */
+    /** @param named the files that the settings name; a defect in one also fails the settings, but has its own fault */
     private Optional<StartFile> settingsFile(List<StartFile> named) {
         Check check = file -> {
             Files.readAllBytes(file);

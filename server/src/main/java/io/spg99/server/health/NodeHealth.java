@@ -50,7 +50,7 @@ public final class NodeHealth implements Health {
      */
     private static final Duration CATALOG_GRACE = Duration.ofMinutes(5);
 
-    /** An operation that stands still soon is among the oldest. */
+    /** Only this many operations are watched, because a stalled operation soon is among the oldest. */
     private static final int WATCHED_OPERATIONS = 20;
 
     private final NodeContext node;

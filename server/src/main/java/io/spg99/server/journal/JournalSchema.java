@@ -16,10 +16,12 @@ public final class JournalSchema {
 
     private static final String SCRIPT = "/schema/postgres/postgres-create-schema.sql";
 
-    /** Arbitrary, the same in every node: only one of them makes the tables. */
+    /** The key of the lock that lets only one node create the tables. Its value is arbitrary. */
     private static final long ADVISORY_LOCK = 0x5350473939L;
 
-    /** The script's indexes cannot be made twice; and CONCURRENTLY has no use on empty tables. */
+    /**
+     * Matches the script's CREATE INDEX statements, which fail when repeated. CONCURRENTLY is useless on empty tables.
+     */
     private static final Pattern INDEX = Pattern.compile("^CREATE (UNIQUE )?INDEX (?:CONCURRENTLY )?(?!IF )");
 
     /**
@@ -50,7 +52,7 @@ public final class JournalSchema {
 
     private JournalSchema() {}
 
-    /** Creates what is missing. */
+    /** Creates the tables and the trigger, unless they exist. */
     public static void create(Connection connection) throws SQLException, IOException {
         create(connection, true);
     }
@@ -78,7 +80,10 @@ public final class JournalSchema {
         }
     }
 
-    /** The script's last relation: with it, all is there (what a crash left half made can be made again). */
+    /**
+     * Checks for the script's last relation, which shows that all exist. A run that a crash interrupted can be
+     * repeated.
+     */
     private static boolean exists(Connection connection) throws SQLException {
         return Queries.one(
                 connection, "SELECT to_regclass('public.state_global_offset_idx') IS NOT NULL", Queries.FLAG);

@@ -37,7 +37,7 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
     private static final Seq<Try<BoxedUnit>> NOTHING_REJECTED =
             CollectionConverters.asScala(List.<Try<BoxedUnit>>of()).toList();
 
-    /** The last write of each actor that has one under way: its next life must not read before that has ended. */
+    /** The running write of each actor. The actor's next incarnation must not read before that write has ended. */
     private final Map<String, CompletableFuture<?>> writing = new ConcurrentHashMap<>();
 
     /** Called by Pekko, with the plugin's own settings. */
@@ -73,7 +73,10 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
         return false;
     }
 
-    /** Events of many actors are written in one transaction, which fails as a whole: the number that is taken may be another's. */
+    /**
+     * Resolves a conflict of sequence numbers. The events of many actors are written in one transaction, which fails as
+     * a whole, so the conflict may be another actor's.
+     */
     private CompletionStage<Seq<Try<BoxedUnit>>> resolve(
             Seq<AtomicWrite> messages, AtomicWrite first, Throwable failure) {
         PersistentRepr event = first.payload().head();
@@ -116,7 +119,7 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
                         () -> FutureConverters.asJava(journalDao().highestSequenceNr(persistenceId, fromSequenceNr)))));
     }
 
-    /** What was read before the connection was lost is not read again. */
+    /** After a lost connection, the replay continues behind the events that it has already read. */
     @Override
     public Future<BoxedUnit> asyncReplayMessages(
             String persistenceId,

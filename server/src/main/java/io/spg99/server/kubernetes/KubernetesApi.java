@@ -33,7 +33,7 @@ public record KubernetesApi(URI server, Path account, String namespace) {
     /** The chart creates this ConfigMap, and lets the control nodes change no other object. */
     private static final String CONFIG_MAP = "spg99-ca";
 
-    /** A ConfigMap has at most half of this. */
+    /** A ConfigMap is at most half as large as this limit. */
     private static final int MAX_ANSWER_BYTES = 2 << 20;
 
     /** Returns empty unless the settings name a ServiceAccount. */

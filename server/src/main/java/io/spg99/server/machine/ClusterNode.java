@@ -98,7 +98,7 @@ public final class ClusterNode {
         NodeDirectory.Locked locked = NodeDirectory.lock(file.data());
         try (StatusServer status = StatusServer.start(file.bind(), file.statusPort());
                 NodeDirectory directory = NodeDirectory.open(locked, false)) {
-            // Before the first logger is made.
+            // This must be set before the first logger is made.
             System.setProperty("spg99.log.dir", directory.logs().toString());
             HealthAddress.publish(file.bind(), file.statusPort(), "/ready");
             new ClusterNode(file, directory, OsUser.forPostgres(), status, say).run();
@@ -183,7 +183,7 @@ public final class ClusterNode {
         access.put("api_key", directory.apiKey());
         access.put("api_ca", ca);
         access.put("console_url", apiUrl() + "/");
-        // Without one here it may be any, and those come and go: DSNs say which.
+        // If this node names no Gateway, any Gateway may be used. Those come and go, so the DSNs name one.
         file.gatewayHost().ifPresent(host -> {
             access.put("gateway_host", host);
             access.put("gateway_port", NodeSettings.Doors.port(file.gateway()).orElse(file.gatewayPort()));
@@ -196,7 +196,10 @@ public final class ClusterNode {
         return "https://%s:%d".formatted(file.advertise(), file.controlPort());
     }
 
-    /** Something that hangs holds the node's ports. A process that ends lets go of all. */
+    /**
+     * Waits for the node's end. A part that hangs would keep the node's ports, which only the end of the process
+     * releases.
+     */
     private void awaitEnd(CompletionStage<?> ended) {
         Blocking.awaitEnd(ended, END_LIMIT).ifPresent(e -> endProcess(e));
     }
@@ -237,7 +240,7 @@ public final class ClusterNode {
         say.accept(why);
     }
 
-    /** The first control node makes the platform's authority and keys; all others were given what they need when they joined. */
+    /** The first control node creates the platform's CA and keys. All other nodes got theirs when they joined. */
     private void requireJoined() throws IOException {
         boolean hasJoined = PlatformPki.isIn(directory.pki());
         if (!hasJoined && !file.isFirst()) {

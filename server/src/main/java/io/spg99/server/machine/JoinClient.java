@@ -40,7 +40,7 @@ final class JoinClient {
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(30);
 
-    /** Certificates and keys of one node have a tenth of it. */
+    /** The certificates and keys of one node need a tenth of this limit. */
     private static final int MAX_ANSWER_BYTES = 256 * 1024;
 
     private static final String IF_ROTATED = "If the CA was rotated after the token was created, create a new token";

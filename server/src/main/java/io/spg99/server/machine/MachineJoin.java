@@ -49,8 +49,10 @@ public final class MachineJoin {
     }
 
     /**
-     * @param config of {@code --config}
-     * @param word   that {@code spg99 token create} has printed
+     * Joins the platform.
+     *
+     * @param config the file of {@code --config}
+     * @param word the token that {@code spg99 token create} has printed
      * @throws UserError if the user must change something first
      */
     public static void run(Path config, String word, Consumer<String> say) throws IOException {
@@ -103,7 +105,7 @@ public final class MachineJoin {
         return body;
     }
 
-    /** The authority last: with it a node has joined. */
+    /** Saves the CA last, because its presence shows that the node has joined. */
     private void save(Map<String, SigningRequest> requests, JsonNode papers) throws IOException {
         Path pki = directory.pki();
         DurableFiles.createPrivateDirectory(pki);

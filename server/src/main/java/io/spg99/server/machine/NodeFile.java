@@ -75,7 +75,7 @@ public record NodeFile(
 
     private static final String SAFEKEEPER_ID = "spg99.safekeeper.id";
 
-    /** @throws UserError if something in it is wrong, or something is missing */
+    /** @throws UserError if a setting is wrong or missing */
     public static NodeFile read(Path file) {
         Config own = SettingsFile.readNode(file);
         Config all = SettingsFile.withDefaults(own);
@@ -119,7 +119,7 @@ public record NodeFile(
                 own);
     }
 
-    /** Whether the platform begins here, if it has not begun yet. */
+    /** Returns true if this node creates the platform when none exists yet. */
     @Override
     public boolean isFirst() {
         return roles.contains(NodeRole.CONTROL)
@@ -213,7 +213,7 @@ public record NodeFile(
         return seeds;
     }
 
-    /** A list, or one word with commas in it, as environment variables have it. */
+    /** Reads a list, or one comma-separated string, which is how an environment variable gives a list. */
     private static List<String> strings(Config all, String path) {
         try {
             return all.getStringList(path);

@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * {@code spg99 join --pod}: makes a pod's volume that of a node, unless it is one already. Kubernetes keeps three files
- * up to date in one directory: the pod's {@code token}, and the {@code ca.crt} and {@code revoked} that the control
- * nodes have published. The last two are missing until a platform exists.
+ * {@code spg99 join --pod}: makes a pod's volume a node's data directory, unless it is one already. Kubernetes keeps
+ * three files up to date in one directory: the pod's {@code token}, and the {@code ca.crt} and {@code revoked} that the
+ * control nodes have published. The last two are missing until a platform exists.
  */
 public record PodJoining(NodeFile file, Path files, Consumer<String> say) {
 

@@ -22,8 +22,8 @@ import java.util.concurrent.Executors;
  *
  * <pre>
  * GET /health    200 while the process does its work, also while it waits for others
- * GET /ready     200 when all that it is there for works, else 503
- * GET /metrics   as Prometheus reads them
+ * GET /ready     200 when all its roles work, else 503
+ * GET /metrics   the metrics in Prometheus' format
  * </pre>
  */
 final class StatusServer implements AutoCloseable {
@@ -58,7 +58,7 @@ final class StatusServer implements AutoCloseable {
         waitsFor = why;
     }
 
-    /** @param running empty while it starts again */
+    /** @param running the node; empty while it restarts */
     void serves(Optional<Node> running) {
         node = running;
     }

@@ -172,7 +172,7 @@ public final class ClockWatch {
         current.keySet().retainAll(peers);
         int needed = Math.min(ENOUGH_PEERS, peers.size());
         if (compared.isDone()) {
-            // The node works already, as the first one of a cluster does, so one other clock is better than none.
+            // The node is already serving, as a cluster's first node does, so one other clock is better than none.
             needed = Math.min(needed, clock.otherClocks());
         }
         if (members > 0 && current.size() >= needed) {
@@ -185,7 +185,7 @@ public final class ClockWatch {
         return in(Map.copyOf(current));
     }
 
-    /** Nodes on one machine share a clock, so it takes one node of each other machine first. */
+    /** Nodes on one machine share a clock, so one node of each other machine is chosen first. */
     private List<Member> peers() {
         CurrentClusterState state = cluster.state();
         Set<Optional<String>> hosts =

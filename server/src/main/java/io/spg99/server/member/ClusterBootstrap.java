@@ -80,7 +80,7 @@ public final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Me
 
     private enum Standing {
         AWAY,
-        /** It can be reached, and has not answered. */
+        /** The node is reachable, but has not answered. */
         SILENT,
         OUTSIDE,
         MEMBER
@@ -301,7 +301,7 @@ public final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Me
         if (is(Standing.SILENT, others)) {
             return LOOKS_BEFORE_SILENCE;
         }
-        // A platform that is new begins with one.
+        // A new platform begins with one control node, so it does not wait for the others.
         return is(Standing.AWAY, others) && !known.isEmpty() ? LOOKS_BEFORE : 0;
     }
 

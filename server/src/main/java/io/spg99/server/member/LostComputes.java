@@ -31,7 +31,7 @@ public final class LostComputes {
 
     private LostComputes() {}
 
-    /** @param lost run on an actor: must not block */
+    /** @param lost runs on an actor, so it must not block */
     public static Behavior<?> watch(Runnable lost) {
         return Behaviors.<Message>setup(context -> {
             context.setLoggerName(LostComputes.class);

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 
-/** Whether anybody listens at a member's address. */
+/** Checks whether a process listens at a member's address. */
 public final class MemberProbe {
 
     private static final int CONNECT_MILLIS = 500;

@@ -121,9 +121,9 @@ public final class MemberSystem {
     }
 
     /**
-     * Runs {@code stop} when the JVM is told to end (SIGINT, SIGTERM); the JVM waits for it, but not for ever. Pekko
-     * cuts its connections at that moment unless it knows of something that still needs them: a hook of one's own would
-     * not do.
+     * Runs {@code stop} when the JVM is told to end (SIGINT, SIGTERM); the JVM waits for it for a limited time. A plain
+     * shutdown hook would not work, because Pekko closes its connections at that moment unless it knows of a task that
+     * still needs them.
      *
      * @param first runs before the time of {@code stop} begins, and must have a limit of its own
      */

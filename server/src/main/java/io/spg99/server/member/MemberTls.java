@@ -13,8 +13,8 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import scala.Option;
 
 /**
- * TLS between members. Pekko's own provider reads RSA keys only. Certificates are those of members on both sides, whatever host they are at; files that
- * were written anew count from the next connection on.
+ * Provides TLS between members, because Pekko's own provider reads only RSA keys. Both sides need a member's
+ * certificate, and its host is not checked. Replaced files are used from the next connection on.
  */
 final class MemberTls implements SSLEngineProvider {
 

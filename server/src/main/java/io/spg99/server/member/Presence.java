@@ -92,7 +92,7 @@ public record Presence(long uid, long began, int revision, Stage stage, long sin
                 : seen(member, now);
     }
 
-    /** The run is no longer a member. */
+    /** Records that the run is no longer a member. */
     public Presence ended(long now) {
         return advance(stage == Stage.LEAVING ? Stage.STOPPED : Stage.DOWN, now);
     }

@@ -36,10 +36,10 @@ public final class ReplicatedRegistry<R> {
 
     public sealed interface Message<R> {}
 
-    /** Only this node sends it. */
+    /** Changes the records. This message never leaves the node. */
     public record Update<R>(UnaryOperator<R> change, ActorRef<Updated<R>> replyTo) implements Message<R> {}
 
-    /** Only this node sends it. */
+    /** Reads the records. This message never leaves the node. */
     public record Read<R>(ActorRef<R> replyTo) implements Message<R> {}
 
     /** One part of a peer's copy. Each subject has its own record for it, because Jackson must know the records' class. */
@@ -83,10 +83,10 @@ public final class ReplicatedRegistry<R> {
 
         void onTick();
 
-        /** The registry has other records now. */
+        /** Is called after the registry's records have changed. */
         default void onChange(R before) {}
 
-        /** The registry has sent a change of this node to all peers. */
+        /** Is called after the registry has sent a change of this node to all peers. */
         default void onPublished() {}
     }
 
@@ -136,7 +136,10 @@ public final class ReplicatedRegistry<R> {
         whenStored(stored -> update.replyTo().tell(new Updated<>(before, after, stored)));
     }
 
-    /** A single part could do harm: a removal would revoke a certificate that another part moves to a new name. */
+    /**
+     * Merges only complete copies. With a single part, a removal could revoke a certificate that another part moves to
+     * a new name.
+     */
     private void onCopy(Copy<R> copy) {
         copies.add(copy.part(), copy.records()).map(rules.join()).ifPresent(theirs -> {
             use(rules.merge().apply(records(), theirs));

@@ -55,11 +55,11 @@ public final class StopTurn {
     record Ask(ActorRef<Status> replyTo) implements NodeMessage {}
 
     /**
-     * None of these may block.
+     * What the actor needs of its node. No function may block.
      *
-     * @param ready   whether this node has started and is ready
-     * @param group   the names of the other Safekeepers in the group of this node's Safekeeper
-     * @param away    those of them that this node cannot use
+     * @param ready whether this node has started and is ready
+     * @param group the names of the other Safekeepers in the group of this node's Safekeeper
+     * @param away those of them that this node cannot use
      * @param lagging the Safekeepers of any group that this node knows to be behind
      */
     public record Ports(

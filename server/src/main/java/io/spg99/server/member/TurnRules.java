@@ -32,9 +32,9 @@ record TurnRules(String name, long toldAt, Set<String> group, Set<String> laggin
     enum Stage {
         STARTING,
         READY,
-        /** It waits for the turn. */
+        /** The node waits for the turn. */
         WAITING,
-        /** It waits for another Safekeeper, and lets other nodes pass meanwhile. */
+        /** The node waits for another Safekeeper, and lets other nodes pass meanwhile. */
         YIELDING,
         STOPPING
     }

@@ -295,7 +295,7 @@ public final class Node {
         gateway.renewLeases();
     }
 
-    /** Its methods work only on a node with the role control. */
+    /** Returns the control role, whose methods work only on a control node. */
     public ControlRole control() {
         return control;
     }

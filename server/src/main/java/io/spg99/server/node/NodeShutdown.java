@@ -33,7 +33,7 @@ public final class NodeShutdown {
     /** The part of a stop's time that is reserved for closing the resources, after the actors have stopped. */
     private static final Duration RESOURCES_STOP_SHARE = Duration.ofSeconds(1);
 
-    /** WAL is archived some seconds after its commit; a bulk load makes that about twelve. */
+    /** WAL is archived some seconds after its commit, and about twelve seconds after it during a bulk load. */
     private static final Duration LAST_ARCHIVING = Duration.ofSeconds(20);
 
     private final NodeContext context;

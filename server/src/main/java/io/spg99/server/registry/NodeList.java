@@ -187,7 +187,7 @@ public final class NodeList implements ClusterNodes {
         return StorageQuestion.askAll(system);
     }
 
-    /** A drained node needs builds only for its Pageserver. */
+    /** Returns the builds of all nodes. A drained node is left out unless it has a Pageserver. */
     @Override
     public CompletionStage<InstalledBuilds> builds() {
         return BuildQuestion.askAll(system)

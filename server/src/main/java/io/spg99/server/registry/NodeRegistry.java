@@ -296,7 +296,7 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
         ports.publish().accept(table());
     }
 
-    /** @param repeat whether a report is sent that says nothing new */
+    /** @param repeat whether to send a report even if nothing has changed */
     private void report(boolean repeat) {
         DrainCheck.Result drain = records().drained(self.name()) ? ports.check().get() : DrainCheck.Result.PROCEEDING;
         Load last = loads.get(self.uid());

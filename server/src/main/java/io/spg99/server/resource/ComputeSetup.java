@@ -63,8 +63,8 @@ public final class ComputeSetup {
     /**
      * Returns the PostgreSQL installation that the settings name, or else the bundled one.
      *
-     * @param directory for them
-     * @throws UserError if what is named cannot be used
+     * @param directory for the platform's own copy of the programs
+     * @throws UserError if the named installation cannot be used
      */
     public static PostgresBinaries postgres(Config config, Unpacked own, Path directory, OsUser user)
             throws IOException {
@@ -135,8 +135,8 @@ public final class ComputeSetup {
     /**
      * Opens the compute node, and removes all that an earlier run of the program left. Blocks.
      *
-     * @param postgres  directory for what PostgreSQL touches
-     * @param resources gets what must be closed, at its front
+     * @param postgres the directory for PostgreSQL's files
+     * @param resources the list of things to close, to whose front this method adds
      */
     static ComputeNode open(
             Config config,

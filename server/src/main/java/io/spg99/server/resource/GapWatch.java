@@ -22,7 +22,7 @@ public final class GapWatch {
     private final NodeContext node;
     private final Duration longestDoubt;
 
-    /** All time is in doubt until the catalog is open, which it never is on a node that has only storage roles. */
+    /** All time counts as a gap until the catalog is open, which it never is on a node that has only storage roles. */
     private volatile DeletionTime noted = DeletionTime.of(Instant.EPOCH);
 
     public GapWatch(NodeContext node) {

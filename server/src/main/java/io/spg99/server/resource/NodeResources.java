@@ -152,7 +152,7 @@ public final class NodeResources implements AutoCloseable {
             image.join();
             return new Storage(builds, user, objects, images, pages, Optional.of(node));
         }
-        // Only dev is sure to have its objects on this machine. Other storage may come back.
+        // Only dev is sure to have its objects on this machine. Other storage may be down only for a while.
         boolean storageIsOwn = settings.member().tls().isEmpty()
                 && ObjectStorage.bucket(config).isEmpty();
         image.whenComplete((key, failure) -> {
@@ -279,7 +279,7 @@ public final class NodeResources implements AutoCloseable {
         return databaseProblems;
     }
 
-    /** It is empty until {@code StorageDiscovery} has started. */
+    /** Returns the directory of Pageservers, which is empty until {@code StorageDiscovery} has started. */
     public ReceptionistPageservers pageservers() {
         return pageservers;
     }

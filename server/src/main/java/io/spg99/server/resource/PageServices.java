@@ -56,7 +56,10 @@ public final class PageServices implements AutoCloseable {
         this.member = localStorage ? Optional.empty() : Optional.of(member.get());
     }
 
-    /** Returns the source for this node's computes. A local directory is as near as a cache of it would be. */
+    /**
+     * Returns the source for this node's computes. A local directory is read directly, because a cache would be no
+     * faster.
+     */
     PageSource source(ObjectStore objects, MeterRegistry meters) {
         PageSource source =
                 localStorage ? PageSource.local(objects) : new RemotePageSource(objects, this::of, threads, meters);

@@ -16,8 +16,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Brings WAL from the Safekeepers, and from the archive what they have removed: what a generation starts from, and what a
- * running writer adds.
+ * Fetches WAL from the Safekeepers, and from the archive if they have removed it. It provides both the WAL that a
+ * generation starts from and the WAL that a running writer adds.
  */
 record SafekeeperWal(TlsIdentity identity, ObjectStore objects) implements WalProvider {
 

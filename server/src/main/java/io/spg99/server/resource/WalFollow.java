@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a running writer's WAL into a standby's pg_wal as the Safekeepers serve it: up to the quorum position, hence nothing
- * that a later generation's history could lack. A thread of its own, for it waits for most of its life.
+ * Copies a running writer's WAL from the Safekeepers into a standby's pg_wal. It copies only up to the quorum position,
+ * so every later generation's history contains all that it copies. It has its own thread, because it mostly waits.
  */
 final class WalFollow implements WalProvider.Following {
 
@@ -34,7 +34,7 @@ final class WalFollow implements WalProvider.Following {
 
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
 
-    /** Further than any WAL goes. */
+    /** An LSN that no WAL reaches. */
     private static final Lsn NEVER = new Lsn(Long.MAX_VALUE);
 
     private final GenerationSpec spec;

@@ -76,7 +76,7 @@ public final class ControlInspections {
                         : inspect(new Inspection(mode, database, stored.contents())));
     }
 
-    /** A catalog that is slow or away must not make the Pageserver take the work for abandoned. */
+    /** A catalog that is slow or unavailable must not make the Pageserver treat the work as abandoned. */
     private CompletionStage<IntegrityReport> inspect(Inspection inspection) {
         return inspection.mode() == Mode.SCRUB
                 ? pageservers.inspect(inspection, () -> CompletableFuture.completedStage(true))

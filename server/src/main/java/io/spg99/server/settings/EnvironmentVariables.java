@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** Refuses the environment variables that would be ignored. A lost one can leave a store plain for good. */
+/**
+ * Refuses the environment variables that would be ignored. An ignored variable can leave a store unencrypted for good.
+ */
 public final class EnvironmentVariables {
 
     private static final String PREFIX = "SPG99_";
@@ -151,7 +153,7 @@ public final class EnvironmentVariables {
                 .toList();
     }
 
-    /** It does not repeat the value, which may be a secret. */
+    /** The message does not repeat the value, which may be a secret. */
     private static UserError refusal(String name, Set<String> known) {
         String nearest = Collections.min(known, Comparator.comparingInt(other -> Spelling.distance(name, other)));
         return new UserError(

@@ -46,12 +46,12 @@ public final class ObjectStorage {
                 .orElse("Object storage is not encrypted.");
     }
 
-    /** Whether it is a directory. */
+    /** Returns true if object storage is a local directory. */
     public static boolean isLocal(Config root) {
         return root.getString(KIND).equals("local");
     }
 
-    /** A setting that cannot be as it is. */
+    /** An invalid setting, with the reason. */
     record Mistake(String path, String why) {}
 
     static Optional<Mistake> mistake(Config root) {
@@ -63,10 +63,12 @@ public final class ObjectStorage {
     }
 
     /**
-     * @param directory where a local one is
-     * @param meters    gets the metrics of a bucket's requests
-     * @param observer  is told of them too
-     * @throws IOException what is wrong with the directory, the configuration, or a server that cannot be used
+     * Opens the object storage.
+     *
+     * @param directory the place of a local store
+     * @param meters gets the metrics of a bucket's requests
+     * @param observer is told of those requests too
+     * @throws IOException if the directory, the configuration or the server cannot be used
      */
     public static CheckedStore open(Config root, Path directory, MeterRegistry meters, RequestObserver observer)
             throws IOException {
@@ -75,7 +77,7 @@ public final class ObjectStorage {
     }
 
     /**
-     * Opens it with other keys than those of its settings.
+     * Opens the object storage with other keys than those of its settings.
      *
      * @param setting the one that names the keys, for messages
      */

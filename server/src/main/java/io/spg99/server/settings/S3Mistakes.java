@@ -18,7 +18,10 @@ final class S3Mistakes {
 
     private static final String S3 = "spg99.object-storage.s3.";
 
-    /** Wider than Amazon's rule, because other servers allow underscores and longer names. An ARN is passed on. */
+    /**
+     * This pattern is wider than Amazon's rule, because other servers allow underscores and longer names. An ARN is
+     * passed on.
+     */
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]|arn:\\S+");
 
     private static final Pattern REGION = Pattern.compile("[^\\s/]+");

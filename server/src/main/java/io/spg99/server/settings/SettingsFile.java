@@ -113,9 +113,10 @@ public final class SettingsFile {
     private SettingsFile() {}
 
     /**
-     * Beside options that say what the node is.
+     * Reads the file of a command whose options give the node's identity.
      *
-     * @throws UserError naming the line, if something in it would be ignored or misread; see also {@link EnvironmentVariables}
+     * @throws UserError naming the line, if something in it would be ignored or misread; see also {@link
+     *     EnvironmentVariables}
      */
     public static Config read(Path file) {
         return read(
@@ -154,7 +155,7 @@ public final class SettingsFile {
         return new SettingsSyntax(file).parse().hasPath(ROLES);
     }
 
-    /** @param decided why a setting cannot be in it */
+    /** @param decided returns why a setting may not be in the file */
     private static Config read(Path file, Function<String, Optional<String>> decided) {
         SettingsSyntax syntax = new SettingsSyntax(file);
         Config settings = syntax.parse();

@@ -102,7 +102,7 @@ final class SettingsSyntax {
         if (word.indexOf('\uFFFD') >= 0) {
             return Optional.of("has bytes that are not UTF-8: save the file as UTF-8");
         }
-        // A value that is not in its line as it stands has escapes or comes from the environment.
+        // If the value does not appear literally in its line, it has escapes or comes from the environment.
         if (!line.contains(word) || line.contains('"' + word + '"')) {
             return Optional.empty();
         }

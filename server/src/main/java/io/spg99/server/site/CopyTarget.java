@@ -112,7 +112,9 @@ public final class CopyTarget implements BackupCopy.Target {
         return existing.toRealPath().resolve(existing.relativize(absolute)).normalize();
     }
 
-    /** The source under another endpoint is refused later, because it is not empty. */
+    /**
+     * Does not detect the source under another endpoint. That case is refused later, because the target is not empty.
+     */
     private static boolean overlap(S3Settings one, S3Settings other) {
         Path first = Path.of("/", one.bucket(), one.prefix());
         Path second = Path.of("/", other.bucket(), other.prefix());

@@ -99,7 +99,7 @@ public record DoctorTarget(Optional<NodeFile> node, Path data, Config settings, 
         NodeDirectory.requireOurs(data);
     }
 
-    /** The settings contain credentials. */
+    /** Omits the settings, because they contain credentials. */
     @Override
     public String toString() {
         return "DoctorTarget[data=" + data + "]";

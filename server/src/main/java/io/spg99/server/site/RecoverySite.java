@@ -43,8 +43,8 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
     private static final String S3 = "spg99.object-storage.s3.";
 
     /**
-     * @param data of {@code --data}
-     * @param config of {@code --config}: a node's file, or the settings of {@code dev}
+     * @param data the value of {@code --data}
+     * @param config the value of {@code --config}: a node's file, or the settings of {@code dev}
      */
     public static PlatformSite of(Optional<Path> data, Optional<Path> config) {
         if (config.isPresent() && SettingsFile.isOfNode(config.get())) {
@@ -183,7 +183,7 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
             // The demo database is in the recovered catalog, unless the user had deleted it.
             directory.demoMade();
             for (SafekeeperId id : SafekeeperId.ALL) {
-                // They have no WAL, but a start that failed may have given them an identity.
+                // These Safekeepers have no WAL, but a failed start may have given them an identity.
                 FileTree.delete(directory.safekeeper(id.value()));
             }
         }

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The question for the PostgreSQL builds of each compute node and Pageserver, which their {@link HealthReporter}s answer.
- * A node reads its directories for each answer, so that a build counts as soon as an operator has added it.
+ * Asks each compute node and Pageserver for its PostgreSQL builds, through its {@link HealthReporter}. A node reads its
+ * directories for each answer, so that a build counts as soon as an operator has added it.
  */
 public final class BuildQuestion {
 
@@ -96,7 +96,7 @@ public final class BuildQuestion {
                 .filter(file -> file.endsWith(".control"))
                 .map(file -> file.substring(0, file.lastIndexOf('.')))
                 .collect(Collectors.toCollection(HashSet::new));
-        // A build gets this one at its first use.
+        // A build gets this extension at its first use.
         extensions.add(CronExtension.NAME);
         return new NodeBuilds.Build(name, fitting(name, extensions), build.missingUpgradePrograms());
     }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The computes' base images, for redo workers. */
+/** Gives redo workers the computes' base images. */
 public final class ImageFiles implements BaseFiles {
 
     private final BaseImages images;

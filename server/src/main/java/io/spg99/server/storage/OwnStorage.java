@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses object storage that lacks the platform of a data directory. The system database would take it for a first
+ * Refuses object storage that lacks the platform of a data directory. The system database would treat that as a first
  * start, and try without end to create a timeline that the Safekeepers already have.
  */
 public final class OwnStorage {

@@ -24,8 +24,8 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The question for the page cache, the page reads and the bucket requests of each node that uses object storage. Their
- * {@link HealthReporter}s answer it from the nodes' metrics.
+ * Asks each node that uses object storage about its page cache, page reads and bucket requests. Their {@link
+ * HealthReporter}s answer it from the nodes' metrics.
  */
 public final class StorageQuestion {
 

@@ -65,7 +65,7 @@ final class StoreReports {
         });
     }
 
-    /** The newest first. */
+    /** Returns the recent reports, the newest first. */
     List<StoreReport> fresh() {
         long now = System.nanoTime();
         reports.values().removeIf(said -> now - said.at() > FRESH.toNanos());
@@ -75,7 +75,7 @@ final class StoreReports {
                 .toList();
     }
 
-    /** NaN while that is not known. */
+    /** Returns NaN while the number is unknown. */
     private double lacking(String name) {
         return fresh().stream()
                 .filter(report ->

@@ -36,7 +36,7 @@ public final class CarryOver {
     /** Marks in the system database that the migration is complete. */
     private static final String DONE = "catalog.carried_over";
 
-    /** Tables, and those they refer to. */
+    /** Lists the tables, each with the tables that it refers to. */
     private static final String TABLES = """
             SELECT format('%I.%I', n.nspname, c.relname),
                    (SELECT string_agg(format('%I', a.attname), ', ' ORDER BY a.attnum) FROM pg_attribute a
@@ -52,14 +52,14 @@ public final class CarryOver {
             SELECT format('%I.%I', schemaname, sequencename), last_value FROM pg_sequences
             WHERE schemaname IN ('public', 'catalog') AND last_value IS NOT NULL""";
 
-    /** @param references tables that must be filled before it */
+    /** @param references the tables that must be filled before this one */
     private record Table(String name, String columns, Set<String> references) {}
 
     private final Path directory;
     private final String password;
     private final OsUser user;
 
-    /** @param directory of the earlier PostgreSQL; need not exist */
+    /** @param directory the earlier PostgreSQL's directory, which need not exist */
     public CarryOver(Path directory, String password, OsUser user) {
         this.directory = directory;
         this.password = password;

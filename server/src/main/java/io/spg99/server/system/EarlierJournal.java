@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The PostgreSQL of their own that journal and catalog have in a data directory of format 1 as commit 5a1d9dc made it: an ordinary
- * server, started for as long as it takes to read it.
+ * The separate PostgreSQL server that holds the journal and the catalog in a data directory of format 1, as commit
+ * 5a1d9dc made it. It is an ordinary server, and runs only while it is read.
  */
 record EarlierJournal(PostgresProcess server, Connection connection) implements AutoCloseable {
 

@@ -53,7 +53,7 @@ public record JournalAddress(String jdbcUrl, String user, String password) {
         return part == null ? "" : URLDecoder.decode(part.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
-    /** Without what may be secret in it. */
+    /** Omits the parts that may be secret. */
     @Override
     public String toString() {
         URI address = URI.create(jdbcUrl.substring("jdbc:".length()).replaceAll("\\?.*", ""));

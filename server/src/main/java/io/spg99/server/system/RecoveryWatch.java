@@ -94,7 +94,7 @@ public final class RecoveryWatch {
             Runnable onSuperseded,
             Runnable onRead) {
 
-        /** @param requests how many have not ended, without those from before a restart */
+        /** @param requests the number of running requests, without those from before a restart */
         Behavior<Message> watching(int requests) {
             return Behaviors.receiveMessage(message -> switch (message) {
                 case Tick tick -> check(requests);

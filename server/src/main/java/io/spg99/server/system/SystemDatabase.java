@@ -47,15 +47,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The database that holds journal and catalog. It is like all others, and its actor is a {@link Database}; but whoever starts that
- * one reads in the journal what came before. Here the Safekeepers are asked, and object storage:
+ * Runs the database that holds the journal and the catalog. It is an ordinary database with a {@link Database} actor.
+ * But that actor cannot recover from the journal, so this one asks the Safekeepers and object storage:
  *
  * <pre>
  * two Safekeepers are there -> its beginning is read, or decided -> they are told to begin it, if they never were
  *                           -> the highest number they have promised -> the Database actor
  * </pre>
  *
- * One in the cluster. Should there be two for a moment, the Safekeepers' promises let only one of them write.
+ * <p>This actor is a cluster singleton. If two run for a moment, the Safekeepers' promises let only one of them write.
  */
 public final class SystemDatabase {
 
@@ -73,7 +73,7 @@ public final class SystemDatabase {
 
     private static final Duration CREATE_LIMIT = Duration.ofSeconds(15);
 
-    /** Words for the database that come while it is being found. */
+    /** This many messages for the database can wait while its state is being recovered. */
     private static final int MOST_STASHED = 1000;
 
     private static final SupervisorStrategy AGAIN =
@@ -122,8 +122,8 @@ public final class SystemDatabase {
     /**
      * The system database needs these services beside those of every database.
      *
-     * @param quorum   completes when two Safekeepers can be reached
-     * @param blocking for what blocks
+     * @param quorum completes when two Safekeepers can be reached
+     * @param blocking runs the work that blocks
      */
     public record Surroundings(
             SystemTimeline timeline,

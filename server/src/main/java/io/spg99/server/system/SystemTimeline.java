@@ -47,7 +47,7 @@ public final class SystemTimeline implements RecoveryRecords {
     /** The format version of {@link Begin} and of {@link Successor}. */
     private static final int FORMAT = 1;
 
-    /** Far more than a record has. */
+    /** This limit is far above the size of a record. */
     private static final int MOST_RECORD_BYTES = 1 << 20;
 
     private static final int MOST_TIME_BYTES = 64;
@@ -86,7 +86,7 @@ public final class SystemTimeline implements RecoveryRecords {
 
     private record Successor(int format, String timeline, Begin begin) {}
 
-    /** Makes another beginning each time; only one is ever used. */
+    /** Creates a base for a new timeline. Each call makes a different one, and only one of them is ever used. */
     @FunctionalInterface
     public interface NewBase {
         Base make(TimelineId timeline) throws IOException;
@@ -97,7 +97,7 @@ public final class SystemTimeline implements RecoveryRecords {
         this(objects, id, recovery, true);
     }
 
-    /** Returns the same for a node with these settings. */
+    /** Returns a copy that follows the setting {@code spg99.object-storage.shared} of a node. */
     public SystemTimeline configuredBy(Config all) {
         return new SystemTimeline(objects, id, recovery, all.getBoolean("spg99.object-storage.shared"));
     }

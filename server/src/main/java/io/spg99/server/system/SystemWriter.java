@@ -45,7 +45,10 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemWriter.class);
 
-    /** PgJDBC makes its factories by name, and hands them a text: that finds the node's own here. */
+    /**
+     * PgJDBC creates its socket factories by class name, and passes them one string. That string is the key of this
+     * map.
+     */
     private static final Map<String, SystemWriter> BY_ID = new ConcurrentHashMap<>();
 
     /** After this time a caller must try again. */
@@ -59,7 +62,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
 
     private final String id = UUID.randomUUID().toString();
     private final TlsIdentity identity;
-    /** Completes with the lease; another one when that is revoked. Guarded by this object. */
+    /** Completes with the lease, and is replaced when the lease is revoked. Guarded by this object. */
     private CompletableFuture<Lease> lease = new CompletableFuture<>();
 
     private Optional<ActorRef<GatewayRegistry.Command>> registry = Optional.empty();
@@ -67,7 +70,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
     /** The open sockets, with their writer's generation. Closed ones are removed when the next is added. */
     private final Map<Socket, Integer> open = new ConcurrentHashMap<>();
 
-    /** @param identity a Gateway's: with it any role may log in */
+    /** @param identity a Gateway's certificate, with which any role may log in */
     public SystemWriter(TlsIdentity identity) {
         this.identity = identity;
         BY_ID.put(id, this);
@@ -115,7 +118,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         tell(new GatewayRegistry.Checkout(SystemDatabase.ID, this, 1, false, ClusterClock.now()));
     }
 
-    /** A machine that may have had the writer is gone. */
+    /** Asks for a new lease, because a lost machine may have had the writer. */
     public void renewLease() {
         tell(GatewayRegistry.RenewAll.INSTANCE);
     }
@@ -163,11 +166,11 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         Delay.of(ASK_AGAIN).run(this::ask);
     }
 
-    /** Nothing is read from a writer that is not the writer yet. */
+    /** Does nothing, because the journal must not be read from a server that is not the writer yet. */
     @Override
     public void coming(LeaseEvent.Coming coming) {}
 
-    /** Its profile never changes. */
+    /** Does nothing, because the system database's profile never changes. */
     @Override
     public void frozen(LeaseEvent.Frozen frozen) {}
 
@@ -199,7 +202,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         try {
             return wanted.get(CONNECT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            // Whatever has become of the question: asked again, it is answered at once if there is a lease.
+            // The request may have been lost. A repeated one is answered at once if there is a lease.
             ask();
             throw new ConnectException("the system database has no writer now");
         } catch (InterruptedException e) {

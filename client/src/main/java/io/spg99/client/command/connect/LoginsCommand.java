@@ -26,10 +26,7 @@ public final class LoginsCommand {
 
     public static Command command() {
         return Command.of(
-                        "logins",
-                        "TENANT/DB",
-                        "List a database's temporary logins, or revoke one.",
-                        LoginsCommand::run)
+                        "logins", "TENANT/DB", "List a database's temporary logins, or revoke one.", LoginsCommand::run)
                 .option("--revoke ID", "Revoke the login with this ID or user, and end its sessions.")
                 .examples("acme/shop", "acme/shop --revoke 3f9c2a7d41b08e65c0de");
     }

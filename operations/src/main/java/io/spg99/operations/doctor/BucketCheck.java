@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 record BucketCheck(CheckedNode target, boolean writes, Clock clock) implements DoctorCheck {
 
-    /** For each call. */
+    /** The time limit of each call. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     /** The check makes at most six calls. */

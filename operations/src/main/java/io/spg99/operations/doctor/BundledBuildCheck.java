@@ -81,7 +81,7 @@ record BundledBuildCheck(CheckedNode target, BuildDirectories directories) imple
                     }
                 }
             } catch (IOException unusable) {
-                // BuildCheck reports it.
+                // BuildCheck reports this failure.
             }
         }
         return Optional.empty();
@@ -118,7 +118,7 @@ record BundledBuildCheck(CheckedNode target, BuildDirectories directories) imple
         }
     }
 
-    /** @param optimized the build that they can move to, if this machine has one */
+    /** @param optimized the build that the databases can move to, if this machine has one */
     CheckResult databases(Pages pages, Optional<String> optimized, Duration limit) throws IOException {
         long end = System.nanoTime() + limit.toNanos();
         List<String> names = new ArrayList<>();

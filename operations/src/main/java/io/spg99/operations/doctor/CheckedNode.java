@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What is checked: a node of a cluster, or the platform of {@code spg99 dev}. The server program answers with the code
- * that a start runs, so that the doctor and a start cannot disagree.
+ * The subject of the checks: a node of a cluster, or the platform of {@code spg99 dev}. The server program answers with
+ * the code that a start runs, so that the doctor and a start cannot disagree.
  */
 public interface CheckedNode {
 

@@ -50,7 +50,10 @@ record ClockCheck(String seed, int statusPort, Clock clock) implements DoctorChe
         }
     }
 
-    /** The other side read its clock between {@code asked} and {@code answered}, so a slow answer is no difference. */
+    /**
+     * The other side read its clock between {@code asked} and {@code answered}, so a slow answer does not count as a
+     * difference of the clocks.
+     */
     static CheckResult compare(String other, Instant theirs, Instant asked, Instant answered) {
         boolean ahead = theirs.isAfter(answered);
         Duration difference = ahead ? Duration.between(answered, theirs) : Duration.between(theirs, asked);

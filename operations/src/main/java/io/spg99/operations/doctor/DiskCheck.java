@@ -21,7 +21,7 @@ record DiskCheck(CheckedNode target) implements DoctorCheck {
 
     private static final long GIB = 1L << 30;
 
-    /** With less, computes refuse temporary files to leave room for WAL. */
+    /** With less free space, computes refuse temporary files to leave room for WAL. */
     private static final long TOO_LITTLE = GIB;
 
     private static final long LITTLE = 5 * GIB;

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /** Runs checks in parallel, each with a time limit. */
 public final class Doctor {
 
-    /** Longer than the waits inside any check. A dead disk or name server reaches it. */
+    /** This limit is longer than the waits inside any check. Only a hanging disk or name server reaches it. */
     private static final Duration LIMIT = BucketCheck.LONGEST.plusSeconds(10);
 
     private Doctor() {}
@@ -62,7 +62,7 @@ public final class Doctor {
         for (DoctorCheck check : checks) {
             FutureTask<List<CheckResult>> task = new FutureTask<>(check::run);
             tasks.add(task);
-            // A daemon, because a name lookup or a write to a dead disk cannot be interrupted.
+            // The thread is a daemon, because a name lookup or a write to a dead disk cannot be interrupted.
             Thread.ofPlatform().daemon().name("doctor-" + check.name()).start(task);
         }
         List<CheckResult> findings = new ArrayList<>();

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 /** The limit of a JVM's heap, in bytes, and the name of its garbage collector. */
 public record JavaHeap(long bytes, String collector) {
 
-    /** The JVM would round a limit up that is no multiple of its own alignment, which divides this one. */
+    /** The JVM rounds a limit up to a multiple of its own alignment. This value is such a multiple. */
     private static final long ALIGNMENT = 32L << 20;
 
     public static JavaHeap ofThisProcess() {

@@ -26,7 +26,7 @@ record StatusPort(String host, int port) {
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .build();
         try {
-            // The client would refuse a name with an underscore, as containers have them.
+            // The HTTP client would refuse a host name with an underscore, which containers often have.
             String address = InetAddress.getByName(host).getHostAddress();
             HttpRequest request = HttpRequest.newBuilder(new URI("http", null, address, port, "/health", null, null))
                     .timeout(limit)

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * Asks a control node how the cluster is spread over zones, because one node's file cannot tell. It says nothing in a
  * cluster that sets no zone.
  *
- * @param zone this node's; empty if it has none
+ * @param zone this node's zone; empty if it has none
  */
 record ZoneCheck(NodeAddresses node, String zone) implements DoctorCheck {
 

@@ -18,7 +18,7 @@ public final class SavedKeysFile {
 
     public static final String NAME = "saved-bucket-keys";
 
-    /** Those of a platform and those of its copy. */
+    /** The file holds the keys of a platform and the keys of its copy. */
     public static final int MOST_KEYS = 2 * BucketKeys.MOST_KEYS;
 
     private SavedKeysFile() {}

@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Judges the last good copy of the bucket. A platform that was never copied has no fault and no series. */
+/** Checks the age of the last good copy of the bucket. A platform that was never copied has no fault and no metric. */
 final class BackupCopyAge {
 
     /**

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Finds the bucket keys that are not saved, or that only some nodes have. A plain platform has at most those of its copy. */
+/**
+ * Finds the bucket keys that are not saved, or that only some nodes have. An unencrypted platform has at most the keys
+ * of its copy.
+ */
 final class BucketKeyFaults {
 
     private BucketKeyFaults() {}

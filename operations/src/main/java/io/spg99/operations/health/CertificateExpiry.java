@@ -34,7 +34,7 @@ public final class CertificateExpiry {
 
     private final Map<Path, FollowedFiles<List<X509Certificate>>> chains = new HashMap<>();
 
-    /** Like the Gateway's, it keeps the last usable certificate while the files are broken. */
+    /** The operator's certificate. As in the Gateway, the last usable one stays while the files are broken. */
     private Optional<OperatorCertificate> operators = Optional.empty();
 
     /**

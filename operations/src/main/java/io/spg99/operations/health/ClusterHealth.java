@@ -18,14 +18,14 @@ import java.util.Set;
 /** Holds the latest result of a control node's {@link HealthCollector}, for the API and as metrics. */
 public final class ClusterHealth {
 
-    /** Each has a series even if no node is in it, so that a rule can compare it with 0. */
+    /** Each state has a series even if no node is in it, so that an alert rule can compare it with 0. */
     private static final List<String> STATES =
             List.of("joining", "up", "draining", "drained", "leaving", "stopped", "unreachable", "down");
 
     /** A start that takes longer is waiting for something, and the problems then say for what. */
     static final Duration START_LIMIT = Duration.ofMinutes(1);
 
-    /** Further grants appear when the first ones are mended. */
+    /** Health names at most this many grants. Further ones appear when the first ones are fixed. */
     private static final int MOST_GRANTS = 20;
 
     private static final Fault NO_CATALOG = new Fault(
@@ -120,7 +120,10 @@ public final class ClusterHealth {
         return usedBuilds;
     }
 
-    /** Until {@link #onStarted}, the node may not have started its own roles or found the others, so it misses none. */
+    /**
+     * Records the start. Until {@link #onStarted}, nothing is reported as missing, because the node may not have
+     * started its own roles or found the others.
+     */
     public void onStarting(Instant now) {
         startingUntil = now.plus(START_LIMIT);
     }

@@ -20,7 +20,7 @@ import java.util.Optional;
  */
 public record DatabaseFaults(String node, String systemId, DatabaseProblems problems) {
 
-    /** More databases with the same cause share one fault. */
+    /** If more databases than this have the same cause, they share one fault. */
     private static final int MOST_NAMED = 3;
 
     private static final String RESTART = "run 'spg99 db restart'";

@@ -32,7 +32,7 @@ final class Diagnosis {
     /** A report and the time of its arrival, by the clock of this node. */
     record Received(NodeReport report, Instant at) {}
 
-    /** A node that has sent reports and then none for this long hangs in its checks. */
+    /** If a node has sent reports and then none for this long, its checks hang. */
     static final Duration SILENCE = SelfCheck.INTERVAL.multipliedBy(5);
 
     private static final Set<String> ABSENT = Set.of("unreachable", "down", "stopped");
@@ -100,7 +100,7 @@ final class Diagnosis {
         return faults;
     }
 
-    /** A drained node is meant to be stopped. One that only runs PostgreSQL servers for others may come and go. */
+    /** A drained node is meant to be stopped. A node that only runs PostgreSQL servers for others may come and go. */
     static boolean isNeeded(ClusterNode node) {
         return !node.drained() && !node.roles().equals(List.of("generation"));
     }
@@ -161,7 +161,7 @@ final class Diagnosis {
         if (store.news().isEmpty() || (!waits && !isReachable(id))) {
             return Optional.empty();
         }
-        // One that waits is not the one that holds the ID, if there are two.
+        // If two Safekeepers have this ID, the waiting one runs on another node than the one that holds the ID.
         String node = waits
                 ? fresh().filter(report -> report.safekeepers().contains(id))
                         .map(NodeReport::name)
@@ -312,7 +312,7 @@ final class Diagnosis {
                     case UNWRITABLE, UNREADABLE -> "failing";
                 },
                 report.disks().stream()
-                        // A failed disk has no size to show. It is among the faults.
+                        // A failed disk has no size to show, and is reported as a fault instead.
                         .filter(disk -> disk.totalBytes() > 0)
                         .map(disk -> new DiskFigures(disk.name(), disk.totalBytes(), disk.freeBytes()))
                         .toList(),

@@ -22,10 +22,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Writes and syncs a small file on each file system of a node. Nothing less finds one that is frozen, or that ext4 has
- * made read-only after an error. Each has one write at a time, on a thread of its own, because such a write cannot be
- * interrupted. Its limits count examinations and not seconds, so that a pause of the machine is no fault of a disk.
- * One thread calls it.
+ * Writes and syncs a small file on each file system of a node. Only a write finds a file system that is frozen, or that
+ * ext4 has made read-only after an error. Each file system has one write at a time, on its own thread, because such a
+ * write cannot be interrupted. The limits count examinations and not seconds, so that a pause of the machine does not
+ * look like a disk fault. One thread calls this class.
  */
 final class DiskWrites {
 
@@ -35,13 +35,15 @@ final class DiskWrites {
     /** A write hangs if its device has finished no other write in this many examinations. */
     private static final int MOST_WITHOUT_PROGRESS = 5;
 
-    /** The same for a file system whose device is unknown, such as NFS or btrfs. It may only be busy. */
+    /** This limit applies if the device is unknown, as with NFS or btrfs. Such a file system may only be busy. */
     private static final int MOST_WITHOUT_COUNTER = 15;
 
     /** A sync on a busy disk can wait behind gigabytes, but not for ever. */
     private static final int MOST_WHILE_BUSY = 60;
 
-    /** With less, a write may fail for lack of space, in whatever language the system says so. */
+    /**
+     * With less free space, a failed write may mean a full disk. The error's text cannot tell, because it is localized.
+     */
     private static final long LEAST_FREE_BYTES = 1 << 20;
 
     private static final int FILE_BYTES = 4096;
@@ -89,7 +91,7 @@ final class DiskWrites {
         private int withoutProgress;
         private OptionalLong finished = OptionalLong.empty();
 
-        /** It stays until a write succeeds. */
+        /** The last failure, which stays until a write succeeds. */
         private Optional<String> failure = Optional.empty();
 
         Optional<String> examine(Path directory) {

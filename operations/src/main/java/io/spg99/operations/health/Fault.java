@@ -5,7 +5,7 @@ import io.spg99.control.cluster.Health.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that is wrong at one moment. {@link ProblemHistory} makes a problem of it.
+ * Something that is wrong at one moment. {@link ProblemHistory} turns it into a problem.
  *
  * @param subject which disk, certificate or Safekeeper it concerns; it stays the same when the message changes
  */

@@ -58,7 +58,10 @@ final class Fitness {
                         : Optional.empty());
     }
 
-    /** A node for which it has never worked most likely has wrong settings, and has no clients to lose. */
+    /**
+     * If object storage has never worked for a node, the node most likely has wrong settings, and has no clients to
+     * lose.
+     */
     private boolean failsAlone(ObjectStorageWatch.State storage, Instant now) {
         Duration wait = storage.hasWorked() ? NOTICING.plus(settings.probeInterval()) : Duration.ZERO;
         return storage.storage() == NodeReport.Storage.UNREADABLE

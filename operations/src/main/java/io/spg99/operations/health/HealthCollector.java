@@ -114,7 +114,7 @@ public final class HealthCollector {
         reports.keySet().retainAll(view.members());
         Diagnosis diagnosis = new Diagnosis(view, List.copyOf(reports.values()), state.homes(), ports.lagLimit(), now);
         List<Fault> faults = new ArrayList<>(diagnosis.faults());
-        // Of two faults of one node the first counts, so a node that is absent is called that.
+        // The first of two faults of one node counts, so an absent node is reported as absent.
         faults.addAll(returning.faults(view.nodes()));
         if (ports.result().isStarting(now)) {
             faults.removeIf(ProblemHistory::isTransient);

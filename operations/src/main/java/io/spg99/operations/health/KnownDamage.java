@@ -16,7 +16,7 @@ import java.util.Map;
 /** Shows what the scrubber knows as faults and as metrics. Those are public, so they name a database by its ID. */
 public final class KnownDamage {
 
-    /** Of each database. With this limit, the number of series stays small. */
+    /** The limit for each database. It keeps the number of series small. */
     private static final int MOST_OBJECTS = 3;
 
     private final LabelledGauges objects;

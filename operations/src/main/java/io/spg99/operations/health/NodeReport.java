@@ -39,7 +39,7 @@ public record NodeReport(
         long clockAheadSeconds,
         Keys bucketKeys) {
 
-    /** Further faults appear when the first ones are gone. */
+    /** A report has at most this many faults. Further ones appear when the first ones are gone. */
     private static final int MOST_FAULTS = 40;
 
     public NodeReport {
@@ -47,7 +47,7 @@ public record NodeReport(
         faults = MessageBounds.first(faults, MOST_FAULTS);
     }
 
-    /** Stands in for the result of a check that has not ended. It has no CPUs, which no measured report can have. */
+    /** Stands in for the result of a check that has not ended. It has 0 CPUs, unlike any measured report. */
     static NodeReport unmeasured(String name, long member, Fault fault) {
         return new NodeReport(
                 name,

@@ -104,7 +104,7 @@ public final class ObjectStorageWatch {
         boolean suspect = before.fault().isPresent() || counts.failures() > seen.failures();
         Optional<BucketKeyException> refusal = store.get().flatMap(CheckedStore::refusal);
         if (refusal.isPresent()) {
-            // Neither requests nor probes show this, because the server answers them.
+            // Neither requests nor probes show this fault, because the server answers them normally.
             decide(Storage.UNREADABLE, refusal.map(why -> new BucketProbe.Fault(why.reason(), why.fix())), counts);
         } else if (!suspect && counts.successes() > seen.successes()) {
             decide(Storage.OK, Optional.empty(), counts);

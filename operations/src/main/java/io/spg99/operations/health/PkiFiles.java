@@ -29,7 +29,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The {@link StartFile}s in {@code pki}. A file is compared only with a sound one, so that health names the right one.
+ * The {@link StartFile}s in {@code pki}. A file is compared only with a valid file, so that health names the one that
+ * is broken.
  *
  * @param issues whether the node has the CA's key, with which its start replaces a missing or outdated certificate
  */
@@ -106,7 +107,7 @@ public record PkiFiles(Path data, boolean issues) {
         return authorities;
     }
 
-    /** Returns none if their file is unusable. */
+    /** Returns the CAs' certificates, or none if their file is unusable. */
     private List<X509Certificate> soundAuthorities() {
         try {
             return authorities(ca());

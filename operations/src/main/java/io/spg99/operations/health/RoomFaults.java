@@ -46,7 +46,7 @@ record RoomFaults(Map<Kind, Cause> causes, Map<String, Long> refusals) {
                 counted.put(node.name(), room.refusedWakes());
             }
         }
-        // The first count of a node may be of any age.
+        // A node's first count is ignored, because its refusals may be of any age.
         boolean refused = counted.entrySet().stream()
                 .anyMatch(count -> count.getValue() > refusals.getOrDefault(count.getKey(), Long.MAX_VALUE));
         Map<Kind, Cause> next = new EnumMap<>(Kind.class);

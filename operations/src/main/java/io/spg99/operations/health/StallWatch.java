@@ -24,15 +24,15 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Finds what stands still although all nodes run: the shard coordinator, the actor of a database, or an operation. It
- * runs on every control node, and looks again some seconds after each look has ended. It reports nothing while the
- * catalog is away, because all three then wait for the catalog.
+ * Detects stalls while all nodes run: of the shard coordinator, of a database's actor, or of an operation. It runs on
+ * every control node, and checks again some seconds after each check has ended. It reports nothing while the catalog is
+ * unavailable, because all three then wait for the catalog.
  */
 public final class StallWatch {
 
     static final Duration INTERVAL = Duration.ofSeconds(10);
 
-    /** A failover or a move of the system database takes less. */
+    /** A failover or a move of the system database takes less time than this. */
     static final Duration SILENCE = Duration.ofSeconds(30);
 
     private static final Fault NO_COORDINATOR = new Fault(
@@ -51,7 +51,7 @@ public final class StallWatch {
     private record Looked(List<Sign> signs) implements Message {}
 
     /**
-     * Something that is a fault once it has been the same in every look for a time.
+     * A sign of a stall. It becomes a fault when it has been the same in every check for some time.
      *
      * @param progress the time begins again when this changes
      */
@@ -92,7 +92,7 @@ public final class StallWatch {
                 Behaviors.withTimers(timers -> new StallWatch(context, timers, ports, operationStall).pause(Map.of())));
     }
 
-    /** @param since when each sign of the last look was first seen */
+    /** @param since when each sign of the last check was first seen */
     private Behavior<Message> pause(Map<Sign, Instant> since) {
         timers.startSingleTimer(Tick.INSTANCE, INTERVAL);
         return Behaviors.receiveMessage(message -> switch (message) {
@@ -102,7 +102,7 @@ public final class StallWatch {
     }
 
     private Behavior<Message> onTick(Map<Sign, Instant> since) {
-        // A look that fails proves nothing, so what was known stays.
+        // A failed check proves nothing, so the known signs stay.
         context.pipeToSelf(look(), (signs, failure) -> new Looked(signs == null ? List.copyOf(since.keySet()) : signs));
         return Behaviors.same();
     }

@@ -24,7 +24,7 @@ public record StartFile(Path path, String name, Check check, String fix) {
     public interface Check {
         void run(Path file) throws IOException, GeneralSecurityException;
 
-        /** For a file without which the node starts too. */
+        /** Wraps the check of an optional file. */
         static Check ifPresent(Check check) {
             return file -> {
                 if (Files.exists(file)) {
@@ -34,7 +34,7 @@ public record StartFile(Path path, String name, Check check, String fix) {
         }
     }
 
-    /** The file can be read, but either it or another one is the wrong one. */
+    /** Says that a file is readable, but does not match another file. Either of them may be the wrong one. */
     public static final class Misfit extends IOException {
         private static final long serialVersionUID = 1L;
 

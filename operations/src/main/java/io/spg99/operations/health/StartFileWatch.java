@@ -12,7 +12,7 @@ import java.util.Map;
 
 /**
  * Finds the {@link StartFile}s that have become unusable while the node goes on with what it has read. The checks are
- * slow, so sound files get them again only after a content has changed. One thread uses it.
+ * slow, so valid files are checked again only after a file's content has changed. One thread uses it.
  */
 public final class StartFileWatch {
 

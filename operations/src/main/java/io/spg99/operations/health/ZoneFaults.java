@@ -56,7 +56,10 @@ final class ZoneFaults {
                         "replace Safekeepers, one at a time, until the three are in three zones"));
     }
 
-    /** Half is enough: the others may lose the tie, and cannot form the cluster again. */
+    /**
+     * A zone with half of the control nodes is a fault too, because the other half may lose the tie, and cannot form
+     * the cluster again.
+     */
     private static Stream<Fault> ofControlNodes(List<ClusterNode> nodes) {
         List<ClusterNode> controls =
                 nodes.stream().filter(node -> node.roles().contains(CONTROL)).toList();

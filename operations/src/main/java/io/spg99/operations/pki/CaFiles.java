@@ -124,7 +124,7 @@ public record CaFiles(Path directory) {
         }
     }
 
-    /** The key comes first, because it does not count without its certificate. */
+    /** The key is written first, because it is ignored until its certificate exists. */
     private void add(X509Certificate next, Optional<Authority> whole) throws IOException {
         if (whole.isPresent()) {
             DurableFiles.writePrivate(

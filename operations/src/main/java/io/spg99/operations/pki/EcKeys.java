@@ -7,7 +7,7 @@ import java.security.PublicKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.spec.ECGenParameterSpec;
 
-/** The one kind of key that the platform's parts have: EC P-256. */
+/** Creates the keys of the platform's parts, which are all EC P-256. */
 final class EcKeys {
 
     private static final int BITS = 256;

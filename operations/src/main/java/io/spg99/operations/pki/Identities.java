@@ -12,12 +12,15 @@ public interface Identities {
     /** The CA certificate, for clients' {@code sslrootcert}. */
     Path caCertificate();
 
-    /** A server certificate for clients from outside: it names {@code hosts} (DNS names or addresses) beside the loopback names. */
+    /**
+     * Returns the server certificate for external clients. It names {@code hosts} (DNS names or addresses) and the
+     * loopback names.
+     */
     TlsIdentity gatewayServer(List<String> hosts) throws IOException;
 
     /** A part's certificate for connections within the platform, as server and as client. */
     TlsIdentity internal(String commonName) throws IOException;
 
-    /** Who issues them, if that is here: on control nodes. */
+    /** Returns the CA that issues the certificates, which only a control node has. */
     Optional<PlatformPki> authority();
 }

@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Certificates that were issued elsewhere: this node has not the authority's key. */
+/** The certificates of a node that lacks the CA's key. A control node has issued them. */
 public record IssuedIdentities(Path directory) implements Identities {
 
     @Override

@@ -18,7 +18,7 @@ public final class OperatorCertificate {
     public static final String CERTIFICATE = "spg99.tls.certificate";
     public static final String KEY = "spg99.tls.key";
 
-    /** A long chain has a hundredth of this. */
+    /** Even a long chain needs only a hundredth of this limit. */
     private static final int MAX_FILE_BYTES = 1 << 20;
 
     private final Path certificate;
@@ -106,7 +106,7 @@ public final class OperatorCertificate {
         }
     }
 
-    /** Not a constant: the settings are checked with this class before the log's directory is known. */
+    /** The logger is no constant, because this class checks the settings before the log's directory is known. */
     private static Logger log() {
         return LoggerFactory.getLogger(OperatorCertificate.class);
     }

@@ -13,7 +13,7 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
 
-/** Keys and certificates as text. */
+/** Converts keys and certificates to and from PEM. */
 public final class Pem {
 
     static final String CERTIFICATE = "CERTIFICATE";

@@ -49,13 +49,13 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 
 /**
- * A directory with a certificate authority and the certificates it issued: made on first use, certificates renewed
- * within {@value #RENEW_DAYS} days of their end. Keys are EC P-256 (a handshake costs a third less than with RSA),
- * mode 0600.
+ * A directory with a certificate authority and the certificates that it has issued. They are created on first use, and
+ * a certificate is renewed within {@value #RENEW_DAYS} days of its expiry. Keys have mode 0600. They are EC P-256, with
+ * which a handshake costs a third less than with RSA.
  */
 public final class PlatformPki implements Identities {
 
-    /** Name of the files of what clients from outside are shown. */
+    /** The file name of the certificate that external clients see. */
     public static final String GATEWAY_SERVER = "gateway-server";
 
     public static final String CA = "ca.crt";
@@ -131,7 +131,7 @@ public final class PlatformPki implements Identities {
     static Authority newAuthority(Clock clock) throws IOException {
         try {
             KeyPair pair = EcKeys.pair();
-            // A number of its own tells the authorities of different installations apart in a trust store.
+            // A random number in the name tells the CAs of different installations apart in a trust store.
             X500Name name = new X500Name(CA_NAME + "%08x".formatted(RANDOM.nextInt()));
             X509v3CertificateBuilder builder = builder(
                             name, name, pair.getPublic(), clock, LATEST_CA_START, inDays(clock, CA_DAYS))
@@ -148,21 +148,21 @@ public final class PlatformPki implements Identities {
         return Files.exists(directory.resolve(CA));
     }
 
-    /** Whether it has the authority itself. */
+    /** Returns true if the directory has both the CA's certificate and its key. */
     public static boolean isWholeIn(Path directory) {
         return isIn(directory) && Files.exists(directory.resolve(CA_KEY));
     }
 
     /**
-     * Makes a directory belong to an authority that was made elsewhere.
+     * Stores a CA that was created elsewhere in a directory.
      *
-     * @param key for control nodes alone
+     * @param key present only for a control node
      */
     public static void adopt(Path directory, String certificate, Optional<String> key) throws IOException {
         if (key.isPresent()) {
             DurableFiles.writePrivate(directory.resolve(CA_KEY), ascii(key.get()));
         }
-        // Last: with it the directory is whole.
+        // The CA's certificate is written last, because it marks the directory as complete.
         DurableFiles.write(directory.resolve(CA), ascii(certificate));
     }
 
@@ -179,8 +179,8 @@ public final class PlatformPki implements Identities {
     }
 
     /**
-     * The directory is shared by the platform's processes, which may start at once: one at a time makes what is missing, and
-     * the others find it.
+     * Runs a step under the directory's lock. Several processes may share the directory and start together, so one
+     * creates the missing files and the others find them.
      */
     private static <T> T alone(Path directory, Step<T> step)
             throws IOException, GeneralSecurityException, OperatorCreationException {
@@ -188,7 +188,7 @@ public final class PlatformPki implements Identities {
         THREADS.lock();
         try (FileChannel file =
                 FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            // Released when the file is closed.
+            // Closing the file releases the lock.
             file.lock();
             return step.run();
         } finally {
@@ -236,11 +236,11 @@ public final class PlatformPki implements Identities {
     }
 
     /**
-     * A certificate for another machine, which keeps the key to itself.
+     * Issues a certificate for another machine, which keeps its private key.
      *
-     * @param name  of the identity: that of the gateway's server, or a part's common name
-     * @param hosts that the former is for
-     * @return PEM
+     * @param name the identity's name: that of the Gateway's server certificate, or a part's common name
+     * @param hosts the hosts that the Gateway's server certificate names
+     * @return the certificate in PEM
      */
     public String issue(String name, List<String> hosts, PublicKey key) throws IOException {
         return renew(name, hosts, key, Instant.MAX);
@@ -264,17 +264,17 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    /** Of the certificate of the authority that issues now: SHA-256 in hexadecimal digits. */
+    /** Returns the SHA-256 of the current CA's certificate, in hexadecimal. */
     public String fingerprint() {
         return Pem.fingerprint(issuer().certificate());
     }
 
-    /** The authority itself, in PEM: for another control node. */
+    /** Returns the CA's private key in PEM, for another control node. */
     public String key() {
         return issuer().keyText();
     }
 
-    /** A rotation changes it while the node runs. */
+    /** Returns the CA that issues now. A rotation changes it while the node runs. */
     private Authority issuer() {
         try {
             return issuer.get();
@@ -283,7 +283,7 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    /** Whom a certificate is for, and as what. */
+    /** The names and the purposes of a certificate. */
     private record Subject(String commonName, List<String> names, List<KeyPurposeId> purposes) {
 
         static Subject gatewayServer(List<String> hosts) {
@@ -364,7 +364,7 @@ public final class PlatformPki implements Identities {
         return names;
     }
 
-    /** Whether it is time for a new one. */
+    /** Returns true if the certificate is due for renewal. */
     static boolean isDue(Path certificate, Clock clock) throws IOException {
         try {
             return isDue(readCertificate(certificate), clock);
@@ -381,7 +381,7 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    /** Names and addresses of whom it is for. */
+    /** Returns the host names and addresses that the certificate is valid for. */
     static List<String> issuedFor(Path certificate) throws IOException {
         try {
             return issuedFor(readCertificate(certificate));
@@ -419,7 +419,7 @@ public final class PlatformPki implements Identities {
     static void write(TlsIdentity identity, PrivateKey key, String certificate) throws IOException {
         THREADS.lock();
         try {
-            // Staged first, so that a crash cannot leave a new key without its certificate.
+            // The certificate is staged first, so that a crash cannot leave a new key without its certificate.
             DurableFiles.write(staged(identity), ascii(certificate));
             DurableFiles.writePrivate(identity.key(), ascii(Pem.text(Pem.PRIVATE_KEY, key.getEncoded())));
             DurableFiles.writePrivate(identity.keyDer(), key.getEncoded());

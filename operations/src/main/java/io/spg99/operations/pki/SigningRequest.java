@@ -61,12 +61,12 @@ public final class SigningRequest {
         }
     }
 
-    /** PEM. */
+    /** Returns the request in PEM. */
     public String text() {
         return text;
     }
 
-    /** The same for several, by the names of their identities. */
+    /** Returns several requests in PEM, by the names of their identities. */
     public static Map<String, String> texts(Map<String, SigningRequest> requests) {
         return requests.entrySet().stream()
                 .collect(Collectors.toMap(

@@ -39,7 +39,10 @@ public record BackupCopy(
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupCopy.class);
 
-    /** Timelines at once. A small one mostly waits for listings, so there are more of them than of transfers. */
+    /**
+     * This many timelines are copied at once. The number exceeds that of transfers, because a small timeline mostly
+     * waits for listings.
+     */
     private static final int PARALLEL = 32;
 
     /** An idle database and an idle catalog prove that they are archived every ten and five minutes. */
@@ -53,7 +56,7 @@ public record BackupCopy(
         /** Returns its name for messages, without credentials. */
         String name();
 
-        /** Opening it writes nothing. */
+        /** Opens the target without writing to it. */
         PlatformSite.Bucket read() throws IOException;
 
         /** @param usedBySource the fingerprints of the source's keys; a key that they retire must not encrypt the copy */
@@ -88,7 +91,7 @@ public record BackupCopy(
         }
     }
 
-    /** Writes nothing. */
+    /** Checks the target, and writes nothing. */
     void requireTargetFor(TimelineId source) throws IOException {
         try (PlatformSite.Bucket unchanged = target.read()) {
             new CopyRecords(unchanged.objects()).requireTargetFor(source);

@@ -43,7 +43,7 @@ final class CachedReads extends ForwardingObjectStore {
         this.prefixes = prefixes;
     }
 
-    /** Returns the keys below that one of the prefixes with which the text begins. */
+    /** Returns the keys below the cached prefix with which the text begins. */
     private Optional<NavigableSet<String>> listingOf(String text) throws IOException {
         Optional<String> prefix = prefixes.stream().filter(text::startsWith).findFirst();
         return prefix.isPresent() ? Optional.of(listOnce(prefix.get())) : Optional.empty();

@@ -50,7 +50,7 @@ final class CatalogReader implements AutoCloseable {
             boolean hasJobs,
             boolean isDeleted) {}
 
-    /** It runs no actors, and is needed only for the journal's serializers. */
+    /** This ActorSystem runs no actors, and only provides the journal's serializers. */
     private final ActorSystem system;
 
     CatalogReader(Config settings) {

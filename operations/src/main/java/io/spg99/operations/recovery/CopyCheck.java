@@ -127,7 +127,7 @@ final class CopyCheck implements CopyPass.Check, AutoCloseable {
         return Objects.requireNonNull(moments.get(checked));
     }
 
-    /** Makes no request for a database whose objects and whose journal say what they said at its last good check. */
+    /** Makes no request for a database whose objects and journal have not changed since its last good check. */
     private DatabaseAssessment assess(Entry entry, ObjectStore copy) throws IOException {
         Optional<StoredDatabase> known = entry.stored().filter(it -> it.base().isPresent() && !it.deleting());
         if (known.isEmpty()) {

@@ -76,7 +76,7 @@ final class DatabaseCheck {
     /** The IDs of the databases that are read completely. Guarded by itself. */
     private final Set<String> admitted = new HashSet<>();
 
-    /** Their size, with the same guard. */
+    /** The total size of the admitted databases. Guarded by {@link #admitted}. */
     private long admittedBytes;
 
     /**
@@ -146,14 +146,14 @@ final class DatabaseCheck {
         return verify(checkTimeline(owner, base, stored.knownEnd()), stored.contents());
     }
 
-    /** Adds what is wrong with the objects. Of a database that does not fit, it finds only those that are missing. */
+    /** Adds the damage of the objects. For a database beyond the read limit, it finds only missing objects. */
     DatabaseAssessment verify(DatabaseAssessment found, List<StoredTimeline> timelines) throws IOException {
         boolean readsAll = replay || admit(found.owner(), timelines);
         DatabaseAssessment verified = found.with(damage(found.owner(), timelines, readsAll));
         return readsAll ? verified : verified.unread();
     }
 
-    /** A database stays admitted, or a second check would not find the damage that the first has found. */
+    /** A database stays admitted, because otherwise a second check would miss the damage that the first has found. */
     private boolean admit(TimelineOwner owner, List<StoredTimeline> timelines) throws IOException {
         if (readLimit == 0) {
             return false;
@@ -209,7 +209,7 @@ final class DatabaseCheck {
                 .toList();
     }
 
-    /** Returns the keys of the missing or damaged objects that a seal does without. */
+    /** Returns the keys of the missing or damaged objects that a seal does not need. */
     private Set<String> replacedByWal(TimelineBase timeline) throws IOException {
         Optional<Manifest> newest = new SnapshotStore(bucket, timeline.timeline()).newest();
         return newest.isEmpty()

@@ -28,7 +28,7 @@ public final class KeptRevocations {
                 .toList();
     }
 
-    /** Adds them to the first node's records, from which the other nodes get them. Blocks. */
+    /** Adds the revoked certificates to the first node's records, from which the other nodes get them. Blocks. */
     static void restore(Path data, List<RevokedCertificate> revoked) throws IOException {
         if (revoked.isEmpty()) {
             return;

@@ -100,7 +100,7 @@ public final class KeyBackup {
     /**
      * Writes a file of bucket keys from the saved keys.
      *
-     * @param ofCopy those of the copy are wanted, and not those of the platform
+     * @param ofCopy whether to restore the copy's keys instead of the platform's
      * @throws UserError if the user must change something first
      */
     public static BucketKeys restoreBucketKeys(Path saved, Passphrase passphrase, boolean ofCopy, Path target)

@@ -36,10 +36,10 @@ final class KeyFile {
     private static final String END = "-----END SPG99 KEYS-----";
     private static final int LINE = 64;
 
-    /** An earlier release can read the file of a plain platform. */
+    /** An unencrypted platform's file has this version, which an earlier release can read. */
     private static final byte PLAIN_VERSION = 1;
 
-    /** The JSON also has bucket keys. */
+    /** In this version, the JSON also has bucket keys. */
     private static final byte VERSION = 2;
 
     private static final int SALT_BYTES = 16;

@@ -89,8 +89,8 @@ record PlatformKeys(
     }
 
     /**
-     * Returns keys for a platform whose key file is lost. They are new, but for those that the data directory still has.
-     * So a recovery that is repeated keeps the keys of its first attempt. It writes nothing.
+     * Returns keys for a platform whose key file is lost. They are new, except for those that the data directory still
+     * has. So a recovery that is repeated keeps the keys of its first attempt. It writes nothing.
      */
     static PlatformKeys remainingOrNew(Path data, TimelineId platform) throws IOException {
         Path apiKey = KeyPaths.secrets(data).resolve(KeyPaths.API_KEY);
@@ -179,7 +179,7 @@ record PlatformKeys(
         return Files.exists(file) && !Files.readString(file).strip().equals(content.strip());
     }
 
-    /** Repeating it is harmless. */
+    /** Writes the keys into a data directory. Repeating the call is harmless. */
     void restore(Path data) throws IOException {
         new MasterKeyFiles(data).keep(StoredMasterKey.parse(masterKey));
         DurableFiles.writePrivate(

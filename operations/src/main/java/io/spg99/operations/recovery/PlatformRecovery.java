@@ -49,7 +49,7 @@ public final class PlatformRecovery {
     /** A running platform deletes objects and databases during a check, so a problem counts only if it stays. */
     private static final int CHECK_ROUNDS = 3;
 
-    /** After two of these, the bucket's catalog has what happened before the first round. */
+    /** After two such pauses, the catalog in the bucket contains all that happened before the first round. */
     private static final Duration ROUND_PAUSE = Duration.ofSeconds(5);
 
     /** Reading more would delay a recovery by minutes. */
@@ -59,7 +59,7 @@ public final class PlatformRecovery {
         FILE,
         /** A key may have been rotated after the file was saved. */
         OUTDATED_FILE,
-        /** The keys are new, but for those that the data directory still has. */
+        /** The keys are new, except for those that the data directory still has. */
         NO_FILE
     }
 
@@ -133,7 +133,7 @@ public final class PlatformRecovery {
         return new PlatformRecovery(site, keys, replay, origin, bytes, say);
     }
 
-    /** Returns true if a recovery would bring back all that the platform had, but for its last seconds. */
+    /** Returns true if a recovery would bring back all that the platform had, except for its last seconds. */
     public boolean check() throws IOException {
         try (PlatformSite.Bucket bucket = openBucket(findBucketKeys());
                 RecoveryWorkspace workspace = RecoveryWorkspace.open(site, bucket.objects())) {
@@ -148,7 +148,7 @@ public final class PlatformRecovery {
     }
 
     /**
-     * It may be killed at any moment, and be repeated.
+     * Recovers the platform. The recovery may be killed at any moment, and be repeated.
      *
      * @param force signs that the platform still runs are ignored
      * @param confirmed is asked before anything is changed

@@ -43,7 +43,7 @@ public interface PlatformSite {
     /** Returns the bucket's name for messages. */
     String bucketName();
 
-    /** Opening it writes nothing. */
+    /** Opens the bucket without writing to it. */
     Bucket readBucket() throws IOException;
 
     /** Like {@link #readBucket()}, with these keys instead of those of the settings. */
@@ -79,7 +79,10 @@ public interface PlatformSite {
     /** The locked data directory. */
     interface Directory extends AutoCloseable {
 
-        /** Makes the directory one of a platform, without a Safekeeper's identity and without a demo to create. */
+        /**
+         * Prepares the directory for a platform. It then has no Safekeeper's identity, and no demo database will be
+         * created.
+         */
         void prepare() throws IOException;
 
         /** Makes the prepared directory belong to a recovery. */

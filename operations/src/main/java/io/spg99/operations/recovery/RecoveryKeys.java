@@ -14,8 +14,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The bucket keys with which a recovery opens its store. They come from the saved keys and not from the node's own file,
- * so that a check proves the saved ones. Only without saved keys, the node's file takes their place. All methods block.
+ * The bucket keys with which a recovery opens its store. They come from the saved keys and not from the node's own
+ * file, so that a check proves the saved ones. The node's file is used only if there are no saved keys. All methods
+ * block.
  *
  * @param keys empty if the store is plain
  */

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What {@link Preflight} says about the recovery of one database, whatever the bucket has of it.
+ * What {@link Preflight} says about the recovery of one database, regardless of what the bucket contains.
  *
  * @param needs what the operator must do before the database can start
  */

@@ -21,10 +21,10 @@ public interface RecoveryRecords {
     /** The name of the system database and of its owner. */
     String DATABASE_NAME = "spg99";
 
-    /** How often a running platform looks for a later recovery. */
+    /** How often a running platform checks for a later recovery. */
     Duration WATCH_INTERVAL = Duration.ofSeconds(10);
 
-    /** A node's Safekeepers acknowledge commits for this long after the node has begun to look. */
+    /** A node's Safekeepers acknowledge commits for this long after the node has begun such a check. */
     Duration WATCH_VALIDITY = WATCH_INTERVAL.multipliedBy(2);
 
     /** Returns true if object storage has this platform. */

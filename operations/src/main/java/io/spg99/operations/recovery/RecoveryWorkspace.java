@@ -129,7 +129,7 @@ final class RecoveryWorkspace implements AutoCloseable {
         }
     }
 
-    /** Fetches and verifies an image once. One that is missing must not be made again, because it would differ. */
+    /** Fetches and verifies an image once. A missing image must not be built again, because it would differ. */
     void requireImage(String image) throws IOException {
         if (verifiedImages.contains(image)) {
             return;

@@ -43,7 +43,10 @@ final class KeyHolder {
     private final Optional<Control> control;
     private final Duration loadTime;
 
-    /** Held while files are read or written, but not while a key is sent: two nodes may send to each other. */
+    /**
+     * The lock is held while files are read or written. It is not held while a key is sent, because two nodes may send
+     * to each other.
+     */
     private final ReentrantLock lock = new ReentrantLock();
 
     /** When the last change to the CAs or the certificates counts as loaded. Guarded by {@link #lock}. */

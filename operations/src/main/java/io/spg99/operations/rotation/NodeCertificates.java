@@ -3,7 +3,7 @@ package io.spg99.operations.rotation;
 import java.io.IOException;
 import java.util.Collection;
 
-/** Port: the certificates of one node. */
+/** Gives a rotation access to the certificates of one node. */
 public interface NodeCertificates {
 
     /** The names of the certificates that the node may have. */

@@ -35,7 +35,7 @@ record RotationCoordinator(
         Executor threads)
         implements KeyRotation {
 
-    /** More rounds than any step needs, unless other requests work against this one. */
+    /** No step needs this many rounds, unless other requests interfere. */
     private static final int MOST_ROUNDS = 12;
 
     /** @param silent the nodes that are not in {@code states} */

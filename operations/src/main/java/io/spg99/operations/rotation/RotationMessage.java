@@ -1,4 +1,4 @@
 package io.spg99.operations.rotation;
 
-/** Marker: serialized with Jackson CBOR. No such message is stored. */
+/** Marks the messages of a rotation, which are sent as Jackson CBOR. None of them is stored. */
 public interface RotationMessage {}

@@ -4,7 +4,7 @@ import io.spg99.control.cluster.ClusterNodes.ClusterNode;
 import java.io.IOException;
 import java.util.List;
 
-/** Port: the nodes that take part in a rotation. */
+/** Gives a rotation access to the nodes that take part in it. */
 interface RotationPeers {
 
     /** Includes this node, and the nodes that are away. */

@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /** Lets a node take part in rotations. All methods block. */
 public record Rotations(ActorSystem<?> system, CaFiles ca, NodeCertificates certificates) {
 
-    /** In the data directory, from a recovery with new or outdated keys until the next start. */
+    /** This file is in the data directory from a recovery with new or outdated keys until the next start. */
     private static final String OUTDATED_MARK = "keys.outdated";
 
     /** The Gateway and the PostgreSQL servers look for changed certificates every second. */
@@ -35,13 +35,13 @@ public record Rotations(ActorSystem<?> system, CaFiles ca, NodeCertificates cert
         DurableFiles.write(data.resolve(OUTDATED_MARK), new byte[0]);
     }
 
-    /** For a node without the role control. */
+    /** Lets a node without the role control take part. */
     public void start() {
         spawn(new KeyHolder(ca, certificates, Optional.empty(), LOAD_TIME));
     }
 
     /**
-     * For a control node, before it seals or opens any secret.
+     * Lets a control node take part. Call it before the node seals or opens any secret.
      *
      * @throws UserError if the node has missed a rotation of the master key
      */

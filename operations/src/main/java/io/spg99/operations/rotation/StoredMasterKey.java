@@ -5,9 +5,10 @@ import io.spg99.postgres.wal.TimelineId;
 import java.util.Base64;
 
 /**
- * A master key as {@code secrets/master.key}, the key file and the answer to a join have it. A platform's ID is derived
- * from its first master key, which is stored in Base64. A later key is stored as {@code <ID>:<Base64>}. So the ID
- * survives a rotation, and an earlier release fails on the text instead of deriving the ID of another platform.
+ * A master key in the form in which {@code secrets/master.key}, the key file and the answer to a join store it. A
+ * platform's ID is derived from its first master key, which is stored in Base64. A later key is stored as {@code
+ * <ID>:<Base64>}. So the ID survives a rotation, and an earlier release fails on the text instead of deriving the ID of
+ * another platform.
  *
  * @param platform the ID of the system database's first timeline
  */

@@ -1,4 +1,4 @@
 package io.spg99.compute;
 
-/** Marker: serialized with Jackson CBOR. Nothing of it is stored: nodes of one version speak it to each other. */
+/** Marks a message that is serialized with Jackson CBOR. It is only sent between nodes, and never stored. */
 public interface ComputeMessage {}

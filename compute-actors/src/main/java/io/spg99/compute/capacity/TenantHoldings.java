@@ -20,7 +20,7 @@ final class TenantHoldings {
     private final Map<String, Long> largestServer = new HashMap<>();
     private final long ofLargestTenant;
 
-    /** The servers that the largest tenant that has any can give up. The one that was used longest ago is the first. */
+    /** The servers that can be stopped, all of the largest tenant that has any. The least recently used comes first. */
     private final List<MemoryCharge> stoppable;
 
     private final long stoppableBytes;
@@ -32,7 +32,7 @@ final class TenantHoldings {
                 .toList();
         inUse.forEach(this::add);
         ofLargestTenant = ofTenant.values().stream().reduce(0L, Math::max);
-        // A tenant that gave up most of what it has would be worse off than the one that gets it.
+        // A tenant that gave up most of its memory would be worse off than the one that gets it.
         List<MemoryCharge> candidates = inUse.stream()
                 .filter(charge -> charge.isBetweenUses(now) && 2 * charge.expected(settings) <= held(charge))
                 .toList();
@@ -78,8 +78,8 @@ final class TenantHoldings {
     }
 
     /**
-     * Returns how much of the node's last tenth a wake may use: half if its tenant holds little, and a quarter if it
-     * needs little beside a server of its own tenant. On a small node, either is enough for one start.
+     * Returns how much of the node's last tenth a wake may use: half if its tenant holds little, and a quarter if it is
+     * small and its tenant has a server already. On a small node, either is enough for one start.
      */
     long reserveFor(MemoryCharge wake) {
         if (wake.tenant.isEmpty()) {

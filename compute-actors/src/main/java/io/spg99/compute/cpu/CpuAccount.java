@@ -24,7 +24,7 @@ final class CpuAccount {
     private long activeAt;
     private long waitedAt;
 
-    /** Zero if it has none. */
+    /** The limit in CPUs, or zero if the server has none. */
     private double limit;
 
     private volatile Optional<String> reason = Optional.empty();
@@ -42,7 +42,7 @@ final class CpuAccount {
     /**
      * Reads the server's report. Returns nothing if the server is idle.
      *
-     * @param cpus of the machine
+     * @param cpus the machine's CPUs
      */
     Optional<CpuDivision.Claim> read(long now, double cpus) throws IOException {
         CpuFile.Report before = report;

@@ -1,6 +1,8 @@
 package io.spg99.compute.cpu;
 
-/** The CPUs that a counter of nanoseconds has stood for in about the last half second. It is not thread-safe. */
+/**
+ * Turns a counter of CPU nanoseconds into the average CPUs used in about the last half second. It is not thread-safe.
+ */
 final class CpuAverage {
 
     private static final double PERIOD_NANOS = 0.5e9;

@@ -93,7 +93,7 @@ final class CpuDivision {
         return divide(own, satisfied ? Double.MAX_VALUE : share, Claim::size, wanted);
     }
 
-    /** Divides by weight. What one does not want goes to the others. */
+    /** Divides by weight. What one member does not want goes to the others. */
     private static <T> Map<T, Double> divide(
             Collection<T> all, double cpus, ToDoubleFunction<T> weight, ToDoubleFunction<T> wanted) {
         List<T> modestFirst = all.stream()

@@ -70,7 +70,10 @@ public final class CpuSharing implements AutoCloseable {
         Thread.ofPlatform().daemon().name("cpu-sharing").start(this::run);
     }
 
-    /** @param hasLightUse says, without blocking, whether a database on another node has it and depends on this node */
+    /**
+     * @param hasLightUse says, without blocking, whether a database on another node is in light use and depends on this
+     *     node
+     */
     public void alsoGiveWayTo(BooleanSupplier hasLightUse) {
         usedElsewhere = hasLightUse;
     }
@@ -207,7 +210,7 @@ public final class CpuSharing implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** A server may have ended meanwhile, which must not lift the limits of the others. */
+    /** Ignores a failure, because a server that has just ended must not lift the limits of the others. */
     private static void tryOn(FileAccess access) {
         try {
             access.run();

@@ -24,7 +24,7 @@ final class DiskFile {
     private static final int REPORT_LENGTH = 4 * Long.BYTES;
 
     /**
-     * What the agent says.
+     * The rule that the agent gives to the server.
      *
      * @param floor the free bytes that statements must leave, until the server has written {@code creditEnd} bytes
      * @param highestFloor applies after that
@@ -36,7 +36,7 @@ final class DiskFile {
     }
 
     /**
-     * What the server says.
+     * The figures that the server reports.
      *
      * @param written the bytes since its start that may have made its files grow
      * @param shortAtNanos when a statement last lacked room, as {@link System#nanoTime} counts on Linux; or zero

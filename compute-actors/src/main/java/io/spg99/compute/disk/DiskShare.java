@@ -31,7 +31,7 @@ public final class DiskShare {
 
     private static final long HELD_BACK_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    /** An idle server is looked at this seldom while the disk has room, and is measured still more seldom. */
+    /** An idle server's report is read at this interval while the disk has room. Its files are measured less often. */
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long MEASURE_IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);

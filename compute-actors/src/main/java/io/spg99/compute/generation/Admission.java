@@ -16,7 +16,10 @@ final class Admission {
     /** A generation that has much WAL to replay, or waits for a quorum, delays others for at most this long. */
     private static final Duration HOLD_LIMIT = Duration.ofSeconds(2);
 
-    /** In multiples of the start's own time. The last clients of a burst must not reach their time limit. */
+    /**
+     * The pause after a start in a burst, in multiples of the start's own time. The last clients of a burst must not
+     * reach their time limit.
+     */
     private static final int PAUSE_IN_BURST = 2;
 
     /** A background wake is soon followed by a stop and a snapshot, and no customer waits for the next one. */
@@ -55,7 +58,7 @@ final class Admission {
         return request(context.node().startQueue(), kind, since);
     }
 
-    /** The same for its deferred tasks. */
+    /** Like {@link #requestStart}, for the generation's deferred tasks. */
     boolean requestDeferredTasks(Instant since) {
         release();
         return request(context.node().deferredTasks(), StartQueue.Kind.CUSTOMER, since);

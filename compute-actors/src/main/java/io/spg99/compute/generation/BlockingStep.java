@@ -63,7 +63,7 @@ public final class BlockingStep<T> implements Runnable {
         return !cancelled;
     }
 
-    /** After this no interrupt reaches the thread any more, which belongs to somebody else next. */
+    /** After this call no interrupt reaches the thread, which then runs other work. */
     private synchronized void end() {
         thread = null;
         Thread.interrupted();

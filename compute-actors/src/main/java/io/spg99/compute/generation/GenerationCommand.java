@@ -12,15 +12,21 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** What a Database actor may ask of a generation, its child. It prepares by itself when spawned. */
+/**
+ * The commands that a Database actor sends to a generation, its child. A generation begins to prepare when it is
+ * spawned.
+ */
 public sealed interface GenerationCommand extends ComputeMessage {
 
-    /** Start: the promises are there. Answers: the other {@link GenerationEvent}s. Only the first one counts. */
+    /**
+     * Starts the recovery, because the Safekeepers have promised. Answers: the other {@link GenerationEvent}s. Only the
+     * first such command counts.
+     */
     record Recover(Recovery recovery) implements GenerationCommand {}
 
     /**
-     * To a candidate that follows: the writer is gone, the promises are there. Replay up to exactly the end of {@code recovery},
-     * then take over. Answers: as to Recover.
+     * Tells a candidate that the writer is gone and the Safekeepers have promised. It replays up to exactly the end of
+     * {@code recovery}, and then takes over. Answers: as for Recover.
      */
     record TakeOver(Recovery recovery) implements GenerationCommand {}
 
@@ -48,16 +54,18 @@ public sealed interface GenerationCommand extends ComputeMessage {
         }
     }
 
-    /** A HandOver may come soon: it is to be quick. Answer: {@link GenerationEvent.HandOverPrepared}. */
+    /**
+     * Prepare for a HandOver that may come soon, so that it is quick. Answer: {@link GenerationEvent.HandOverPrepared}.
+     */
     enum PrepareHandOver implements GenerationCommand {
         INSTANCE
     }
 
     /**
-     * The newest snapshot ends there.
+     * Says that the newest snapshot ends at {@code end}.
      *
      * @param progress present if the Pageserver makes progress
-     * @param plan     comes with the progress, unless the writer must make many checkpoints
+     * @param plan comes with the progress, unless the writer must make many checkpoints
      */
     record SnapshotPublished(Lsn end, Optional<ReplayCost> progress, Optional<SnapshotPlan> plan)
             implements GenerationCommand {
@@ -103,7 +111,10 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
-    /** Answer: {@link GenerationEvent.Figures}, if it serves and has the time. */
+    /**
+     * Read the server's statistics. Answer: {@link GenerationEvent.Figures}, if the generation serves and is not too
+     * busy.
+     */
     enum Measure implements GenerationCommand {
         INSTANCE
     }
@@ -112,7 +123,7 @@ public sealed interface GenerationCommand extends ComputeMessage {
      * Poll the tenant's statements. Answers, if it serves: {@link GenerationEvent.Executed}, if there is anything new,
      * then {@link GenerationEvent.Running}.
      *
-     * @param cancel ids of {@link RunningStatement}s that are to end
+     * @param cancel ids of {@link RunningStatement}s to cancel
      */
     record LookAtStatements(List<String> cancel) implements GenerationCommand {
         public LookAtStatements {
@@ -139,9 +150,9 @@ public sealed interface GenerationCommand extends ComputeMessage {
     record JobsSaved(long report, boolean jobsAreOn) implements GenerationCommand {}
 
     /**
-     * Stop for a candidate that waits to go on. Nobody uses it any more; when two Safekeepers have the last of its WAL it ends at
-     * once, without the checkpoint that nobody would read. Nothing is left for whoever starts here next, and the directory is
-     * removed a while later, when the machine has time. Answers: {@link GenerationEvent.HandedOver} and Ended.
+     * Stop for a candidate that waits to take over. No client uses the server any more. It ends as soon as two
+     * Safekeepers have its last WAL, without a checkpoint, which nobody would read. It saves no shutdown state, and its
+     * directory is removed later, when the machine is less busy. Answers: {@link GenerationEvent.HandedOver} and Ended.
      */
     enum HandOver implements GenerationCommand {
         INSTANCE
@@ -165,7 +176,10 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
-    /** Stop in order: fast shutdown, all WAL to the Safekeepers, directory removed. Answer: {@link GenerationEvent.Ended}. */
+    /**
+     * Stop cleanly: fast shutdown, all WAL to the Safekeepers, directory removed. Answer:
+     * {@link GenerationEvent.Ended}.
+     */
     enum Stop implements GenerationCommand {
         INSTANCE
     }

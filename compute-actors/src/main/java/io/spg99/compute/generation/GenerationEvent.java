@@ -54,35 +54,35 @@ public sealed interface GenerationEvent extends ComputeMessage {
     record Accepting(int generation, WriterAddress writer, boolean changesRoles) implements GenerationEvent {}
 
     /**
-     * The managed configuration holds (role, database, guard). Together with the quorum's Following this makes the
-     * generation ready.
+     * The managed configuration (role, database, guard) is applied. Together with the quorum's Following, this makes
+     * the generation ready.
      *
-     * @param version what to give as {@link GenerationSpec#configured} from now on
-     * @param phases how long each phase of the start took, in order: {@code image}, {@code wal}, {@code postgres} (exec to
-     *               accepting), {@code configure}, if it had to be looked at
+     * @param version the value for {@link GenerationSpec#configured} from now on
+     * @param phases how long each phase of the start took, in order: {@code image}, {@code wal}, {@code postgres} (from
+     *     exec to accepting), and {@code configure} if the configuration had to be checked
      */
     record Configured(int generation, int version, Map<String, Duration> phases) implements GenerationEvent {}
 
     /**
-     * Said by a candidate every now and then.
+     * The progress of a candidate, which reports it regularly.
      *
-     * @param received WAL it has
-     * @param replayed WAL of which it knows that it is replayed; zero before it is known
-     * @param readable where it takes connections that may read, once it does
+     * @param received the end of the WAL that has arrived
+     * @param replayed the end of the WAL that is known to be replayed; zero until that is known
+     * @param readable where it accepts read-only connections, once it does
      */
     record Followed(int generation, Lsn received, Lsn replayed, Optional<WriterAddress> readable)
             implements GenerationEvent {}
 
     /**
-     * It is ready for a HandOver, or cannot be: that takes longer then.
+     * The preparation for a HandOver has ended. If it has failed, the HandOver only takes longer.
      *
-     * @param oldestTransaction for how long a client's transaction has been running; empty if none is, or it is not known
+     * @param oldestTransaction the age of the oldest client transaction; empty if there is none, or if it is not known
      */
     record HandOverPrepared(int generation, Optional<Duration> oldestTransaction) implements GenerationEvent {}
 
     /**
-     * After HandOver: two Safekeepers have all that was ever committed, and what is still written, if PostgreSQL has not ended
-     * yet, counts for nobody. Or else PostgreSQL has ended.
+     * Answers HandOver. Either two Safekeepers have every commit, and anything that PostgreSQL still writes is
+     * discarded, or PostgreSQL has ended.
      */
     record HandedOver(int generation) implements GenerationEvent {}
 
@@ -115,12 +115,13 @@ public sealed interface GenerationEvent extends ComputeMessage {
     record Maintained(int generation) implements GenerationEvent {}
 
     /**
-     * What the server uses. Said every second by one that serves and is used, seldom by one that is not.
+     * The resources that the server uses. A serving generation sends this every second while it is used, and seldom
+     * otherwise.
      *
-     * @param cpu     processor time of all its processes since it started
-     * @param memory  bytes that its processes have of their own, now; {@code shared_buffers} is not among them
-     * @param misses  blocks that reads have waited for since it started
-     * @param evicted blocks that its cache has given back since it started
+     * @param cpu processor time of all its processes since it started
+     * @param memory the private memory of its processes in bytes, without {@code shared_buffers}
+     * @param misses blocks that reads have waited for since it started
+     * @param evicted blocks that its cache has evicted since it started
      * @param wantsSnapshot whether its cache or the time of a recovery needs a new snapshot
      * @param recovery the estimated time of a recovery
      * @param checkpoint where the last checkpoint record begins
@@ -156,14 +157,17 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /** The logical slots. A writer with logical replication sends this every few seconds, and before an orderly end. */
     record Slots(int generation, SlotReport report) implements GenerationEvent {}
 
-    /** What the server's log has had for its tenant since the last time, in order. Said once a second at most, and before Ended. */
+    /** The tenant's new lines of the server's log, in order. They are sent at most once a second, and before Ended. */
     record Logged(int generation, List<LogLine> lines) implements GenerationEvent {
         public Logged {
             lines = List.copyOf(lines);
         }
     }
 
-    /** What the tenant's statements took since the last time. Said once a minute, when somebody looks, and before an orderly end. */
+    /**
+     * The statistics of the tenant's statements since the last report. They are sent once a minute, on request, and
+     * before a clean stop.
+     */
     record Executed(int generation, List<StatementFigures> statements) implements GenerationEvent {
         public Executed {
             statements = List.copyOf(statements);
@@ -171,9 +175,9 @@ public sealed interface GenerationEvent extends ComputeMessage {
     }
 
     /**
-     * What the tenant's sessions do now; answers {@link GenerationCommand.LookAtStatements}.
+     * The statements that the tenant's sessions are running; answers {@link GenerationCommand.LookAtStatements}.
      *
-     * @param cancelled those that were to be cancelled, and whether they were still running
+     * @param cancelled for each statement that was to be cancelled, whether it was still running
      */
     record Running(int generation, List<RunningStatement> statements, Map<String, Boolean> cancelled)
             implements GenerationEvent {
@@ -187,13 +191,14 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * The server's cumulative statistics, in answer to {@link GenerationCommand.Measure}. A server that has begun
      * without its predecessor's statistics counts from zero.
      *
-     * @param commits           of the owner's database, as rollbacks and blocks are
-     * @param bufferReads       blocks that were not in PostgreSQL's buffers
-     * @param serverConnections to the owner's database, now
-     * @param walEnd            end of its WAL
-     * @param commitWait        until two Safekeepers had the last WAL they were sent; empty if they were sent none lately
-     * @param cacheHits         blocks that reads found on the local disk, as misses since the server started
-     * @param cacheWaited       by all reads that missed
+     * @param commits those in the owner's database, which also holds for rollbacks and blocks
+     * @param bufferReads blocks that were not in PostgreSQL's buffers
+     * @param serverConnections the current connections to the owner's database
+     * @param walEnd end of its WAL
+     * @param commitWait the time until two Safekeepers had the last WAL they were sent; empty if they were sent none
+     *     lately
+     * @param cacheHits blocks that reads found on the local disk; hits and misses count from the server's start
+     * @param cacheWaited the total wait of the reads that missed
      */
     record Figures(
             int generation,

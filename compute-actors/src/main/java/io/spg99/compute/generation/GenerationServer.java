@@ -74,7 +74,7 @@ final class GenerationServer {
         return roles.orElseThrow();
     }
 
-    /** The server follows the shared roles no longer. */
+    /** Stops keeping the server's roles equal to the shared ones. */
     void closeRoles() {
         roles.ifPresent(context.node().roles()::close);
     }

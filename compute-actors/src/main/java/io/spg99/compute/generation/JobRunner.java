@@ -112,7 +112,7 @@ final class JobRunner {
         });
     }
 
-    /** Other messages can name the machine's files. */
+    /** Returns only the SQLSTATE, because the exception's message can name the machine's files. */
     private static String describe(IOException failure) {
         return failure instanceof QuietSession.Refusal refusal
                 ? JobObstacle.SQLSTATE + refusal.error().sqlState()

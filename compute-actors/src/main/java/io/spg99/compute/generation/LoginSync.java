@@ -36,7 +36,10 @@ final class LoginSync {
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
-    /** Longer than a write to the catalog can take. A message between nodes can be lost. */
+    /**
+     * This is longer than a write to the catalog can take. The limit is needed because a message between nodes can be
+     * lost.
+     */
     private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
 
     /** A repair that keeps failing must not keep the logins from the catalog. */
@@ -85,7 +88,7 @@ final class LoginSync {
         readIfIdle();
     }
 
-    /** The same, after restoring the access of an owner role that has locked itself out. */
+    /** Like {@link #sync}, but first restores the access of an owner role that has locked itself out. */
     void repairAndSync() {
         repairsLeft = REPAIR_ATTEMPTS;
         sync();

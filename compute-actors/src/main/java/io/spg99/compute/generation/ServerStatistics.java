@@ -18,7 +18,10 @@ final class ServerStatistics {
     /** A server that takes longer is busy, and its clients come first. */
     private static final int LIMIT_MILLIS = 3_000;
 
-    /** A commit waits for the second of three Safekeepers. PostgreSQL forgets what they took when nothing is written any more. */
+    /**
+     * A commit waits for the second fastest of three Safekeepers. PostgreSQL clears their lag when no more WAL is
+     * written.
+     */
     private static final String QUERY = """
             SELECT d.xact_commit, d.xact_rollback, d.blks_hit, d.blks_read, d.numbackends, pg_current_wal_lsn() - '0/0',
                 (SELECT extract(epoch FROM flush_lag) FROM pg_stat_replication WHERE sync_priority > 0 AND flush_lag IS NOT NULL

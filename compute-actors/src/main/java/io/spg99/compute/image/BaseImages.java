@@ -47,8 +47,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base images timelines begin with: one per PostgreSQL version, build and locale, made once, stored once in
- * object storage, used by reference.
+ * The base images with which timelines begin. There is one for each PostgreSQL version, build and locale. It is made
+ * once and stored once in object storage, and timelines refer to it.
  *
  * <pre>
  * object storage   images/&lt;key&gt;.tar.zst   the image, complete in itself, see StoredImages
@@ -79,16 +79,22 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** Rises when the making of the image changes, or when new databases get a default that older ones must not get. */
     private static final int RECIPE = 8;
 
-    /** Spare copies per image, 15 MB each; a start that finds none does with a {@link ThinImage}, or copies for itself. */
+    /**
+     * The number of spare copies per image, of 15 MB each. A start that finds none uses a {@link ThinImage}, or makes
+     * its own copy.
+     */
     private static final int SPARES = 3;
 
-    /** More than that are not kept when generations end. */
+    /** The most spare copies that are kept when generations end. */
     private static final int MAX_SPARES = 16;
 
     /** A spare beyond {@link #SPARES} is deleted after this time without use, so a peak of wakes leaves no files. */
     private static final Duration SURPLUS_LIFETIME = Duration.ofMinutes(1);
 
-    /** New spares wait until the start that used the last one is likely over: they compete for the same disk. */
+    /**
+     * New spare copies are made after this delay, because they would compete for the disk with the start that took the
+     * last one.
+     */
     private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
 
     /** The file in an image's directory that names the machine boot during which it was written. */
@@ -119,7 +125,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         }
     }
 
-    /** @param localCache best on the same file system as the generations' directories: spares are renamed there */
+    /**
+     * @param localCache should be on the same file system as the generations' directories, so that a rename can move a
+     *     spare there
+     */
     public BaseImages(PostgresBinaries binaries, OsUser user, ObjectStore objects, Path localCache) {
         this(binaries, Optional.empty(), user, objects, localCache);
     }
@@ -230,7 +239,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return builds;
     }
 
-    /** The key of the standard build's image. */
+    /** Returns the key of the standard build's image. */
     public String key() {
         return key(binaries);
     }
@@ -262,7 +271,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     public TimelineBase base(String image, TimelineId timeline, long systemIdentifier) throws IOException {
         ImageInfo info = load(image).info();
         byte[] firstWal = info.firstWal().clone();
-        // Only the page header has it; the record's checksum does not cover the header.
+        // Only the page header has the system identifier, and the record's checksum does not cover that header.
         ByteBuffer.wrap(firstWal)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putLong(WalFiles.SYSTEM_IDENTIFIER_OFFSET, systemIdentifier);
@@ -332,9 +341,9 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     }
 
     /**
-     * The directory becomes a spare again: of a thousand files a short run changes a few dozen. Removing them all and copying
-     * others costs ten times as much, and slows the next start too where the file system avoids freshly freed inodes (ext4
-     * without a journal).
+     * Turns the directory into a spare copy again, because a short run changes only a few dozen of a thousand files.
+     * Removing them all and copying new ones costs ten times as much. It also slows the next start on a file system
+     * that avoids freshly freed inodes (ext4 without a journal).
      */
     @Override
     public void discard(String image, Path pgdata) throws IOException {
@@ -411,12 +420,12 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         FileTree.delete(directory);
     }
 
-    /** The files of an image, not to be changed. */
+    /** Returns the directory with an image's files. The caller must not change them. */
     public Path files(String image) throws IOException {
         return load(image).files();
     }
 
-    /** Ends the making of spare copies. */
+    /** Stops making spare copies. */
     @Override
     public void close() {
         refiller.shutdownNow();
@@ -445,7 +454,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     private void makeSpares(Cached cached) {
         try {
-            // No more than were missing: those that are taken meanwhile are replaced after the next lull.
+            // Only the spares that are missing now are made. Those that are taken meanwhile are replaced after the next
+            // delay.
             for (int missing = SPARES - cached.spares().size(); missing > 0 && !refiller.isShutdown(); missing--) {
                 Path spare = cached.newSpare(random);
                 copy(cached.files(), spare);
@@ -515,7 +525,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         }
     }
 
-    /** Nothing of the cache is synced: after a power failure it comes from object storage again. */
+    /** The cache is never synced, so after a reboot an image is fetched from object storage again. */
     private static boolean isOfThisBoot(Path directory) throws IOException {
         Path mark = directory.resolve(BOOT);
         return Files.exists(mark) && Files.readString(mark).equals(boot());
@@ -572,7 +582,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         }
     }
 
-    /** Left by an earlier run: perhaps incomplete after a power failure. */
+    /** Removes the spare copies of an earlier run, because a power failure may have left them incomplete. */
     private static void removeSpares(Path directory) throws IOException {
         for (Path spare : FileTree.children(directory).stream()
                 .filter(f -> f.getFileName().toString().startsWith("spare-"))
@@ -581,7 +591,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         }
     }
 
-    /** A native copy, with owners; the files' blocks are shared where the file system can do that. */
+    /** Copies with {@code cp}, which keeps the owners, and shares the files' blocks where the file system can. */
     private static void copy(Path from, Path to) throws IOException {
         List<String> command = List.of(tool("cp"), "-a", "--reflink=auto", from.toString(), to.toString());
         Programs.run(command, PostgresProcess.environment(), "", COPY_DEADLINE);
@@ -593,7 +603,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 .toString();
     }
 
-    /** How many spare copies are ready. */
+    /** Returns how many spare copies are ready. */
     int spares(String key) {
         Cached cached = loaded.get(key);
         return cached == null ? 0 : cached.spares().size();

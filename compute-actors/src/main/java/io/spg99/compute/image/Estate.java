@@ -9,20 +9,20 @@ import java.util.Map;
 /**
  * The shutdown state of a writer: the files and WAL that a clean stop saves for a warm start of the next generation.
  *
- * @param files what it does not write to the WAL, by path: cumulative statistics, relation cache files, free space maps
- * @param from  where {@code wal} begins
- * @param wal   its last WAL, from the page that its shutdown checkpoint begins in to the end: all that is replayed on a snapshot
- *              of that end
+ * @param files the files that are not in the WAL, by path: cumulative statistics, relation cache files, free space maps
+ * @param from where {@code wal} begins
+ * @param wal its last WAL, from the page in which its shutdown checkpoint begins. A start from a snapshot of that end
+ *     replays nothing else
  */
-@SuppressWarnings("ArrayRecordComponent") // some kilobytes, never compared and never changed
+@SuppressWarnings("ArrayRecordComponent") // A few kB, never compared or changed
 public record Estate(Map<String, byte[]> files, Lsn from, byte[] wal) {
 
     public static final Estate NONE = new Estate(Map.of(), Lsn.ZERO, new byte[0]);
 
     /**
-     * Gives the WAL between two positions.
+     * Writes the WAL between two positions to the sink.
      *
-     * @return false, and nothing is given, if not all of it is here
+     * @return false, without writing anything, if a part of that WAL is not here
      */
     public boolean give(Lsn begin, Lsn end, WalSink sink) throws IOException {
         if (begin.isBefore(from) || !end.equals(from.plus(wal.length)) || !begin.isBefore(end)) {

@@ -46,10 +46,10 @@ final class ImageArchive {
     }
 
     /**
-     * Reads a whole archive, and uses nothing of it.
+     * Reads a whole archive only to check it.
      *
      * @return whether it has a checksum; those that were written by commit 5a1d9dc have none
-     * @throws IOException if it is not what was written
+     * @throws IOException if the archive is damaged
      */
     static boolean verify(Path archive) throws IOException {
         try (CheckedZstd.Content content = CheckedZstd.open(Files.newInputStream(archive))) {
@@ -58,7 +58,7 @@ final class ImageArchive {
         }
     }
 
-    /** The same content in an archive that has a checksum. */
+    /** Copies an archive's content into one that has a checksum. */
     static void seal(Path archive, Path sealed) throws IOException {
         try (CheckedZstd.Content content = CheckedZstd.open(Files.newInputStream(archive));
                 OutputStream to = CheckedZstd.compress(new BufferedOutputStream(Files.newOutputStream(sealed)))) {
@@ -66,7 +66,7 @@ final class ImageArchive {
         }
     }
 
-    /** Unpacks to {@code pgdata}, which must not exist; all files private. */
+    /** Unpacks to {@code pgdata}, which must not exist. All files are private to their owner. */
     static ImageInfo unpack(InputStream archive, Path pgdata) throws IOException {
         ImageInfo info = null;
         Files.createDirectory(pgdata, DurableFiles.PRIVATE_DIRECTORY);

@@ -38,7 +38,7 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
             "--locale-provider=builtin",
             "--builtin-locale=C.UTF-8",
             "--locale=C",
-            // What text search, pg_trgm and ltree take for a letter.
+            // This decides which characters are letters for text search, pg_trgm and ltree.
             "--lc-ctype=C.UTF-8",
             "--encoding=UTF8",
             // The default of 16 MB costs 7 ms at every start, when PostgreSQL copies the segment in which a TLI begins,
@@ -58,11 +58,12 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
             "-c", "log_checkpoints=off");
 
     /**
-     * template1 and template0 would be 15 MB and 600 files more in every generation's directory, for a CREATE DATABASE that
-     * nobody may run. "postgres" is a name that users may want; one with a dash is none of theirs.
+     * template1 and template0 are not kept, because they would add 15 MB and 600 files to every generation's directory,
+     * and PostgreSQL never creates a database there. "postgres" is dropped because users may want that name. The
+     * agent's database has a hyphen in its name, which keeps it apart from theirs.
      */
     private static final List<String> IN_TEMPLATE1 = List.of(
-            // Before any ordinary object: its object ids are below 16384, and pg_dump leaves it out.
+            // The extension comes before any ordinary object, so its OIDs are below 16384, and pg_dump leaves it out.
             "CREATE EXTENSION " + Spg99Extension.NAME,
             "CREATE DATABASE " + BaseImages.USER_DATABASE + " TEMPLATE template1",
             "CREATE DATABASE \"" + BaseImages.AGENT_DATABASE + "\" TEMPLATE template0",
@@ -74,9 +75,9 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
             "DROP DATABASE template0",
             "REVOKE ALL ON DATABASE \"" + BaseImages.AGENT_DATABASE + "\" FROM PUBLIC",
             "CREATE ROLE " + WriterNames.SAFEKEEPER_ROLE + " LOGIN REPLICATION",
-            // Every writer has it from the start, and keeps its WAL until two Safekeepers say that they have it.
+            // Every writer has this slot from its start, and so keeps its WAL until two Safekeepers have confirmed it.
             "SELECT pg_create_physical_replication_slot('" + WriterNames.QUORUM_SLOT + "', true)",
-            // What follows in the next segment is the shutdown checkpoint.
+            // The shutdown checkpoint then begins the next segment.
             "SELECT pg_switch_wal()");
 
     /** Makes the image's files in {@code pgdata}, which must not exist; its parent must be the PostgreSQL user's. */
@@ -127,7 +128,7 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
         }
     }
 
-    /** What images are made of, beside PostgreSQL: those with the same are the same. */
+    /** Returns a digest of everything but PostgreSQL that goes into an image. Equal digests mean equal recipes. */
     static String fingerprint() throws IOException {
         String all = List.of(
                         INITDB, SETTINGS, IN_TEMPLATE1, IN_AGENT_DATABASE, RELATION_CACHE, Spg99Extension.contents())
@@ -181,7 +182,7 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
                 firstWal);
     }
 
-    /** Empties what each generation gets anew: WAL and configuration. */
+    /** Removes the WAL and the configuration, which each generation gets anew. */
     private static void strip(Path pgdata) throws IOException {
         for (Path file : FileTree.children(pgdata.resolve("pg_wal")).stream()
                 .filter(Files::isRegularFile)

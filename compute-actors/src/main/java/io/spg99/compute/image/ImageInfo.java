@@ -5,14 +5,14 @@ import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
 
 /**
- * What is to be known of a base image; stored with it, as JSON.
+ * The metadata of a base image, which is stored with it as JSON.
  *
- * @param systemIdentifier the one initdb gave it; no timeline keeps it
- * @param segmentSize      WAL segment size in bytes
- * @param start            start of the segment whose first record is the shutdown checkpoint
- * @param firstWal         the WAL from {@code start} to the end of that record
+ * @param systemIdentifier the one that initdb gave it; no timeline keeps it
+ * @param segmentSize WAL segment size in bytes
+ * @param start start of the segment whose first record is the shutdown checkpoint
+ * @param firstWal the WAL from {@code start} to the end of that record
  */
-@SuppressWarnings("ArrayRecordComponent") // 160 bytes of WAL, never compared and never changed
+@SuppressWarnings("ArrayRecordComponent") // 160 bytes, never compared or changed
 record ImageInfo(
         String key,
         String postgresVersion,

@@ -57,8 +57,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directories of one node that are read through: of each one where its map and socket are, the agent that serves it,
- * and what is remembered of it.
+ * The read-through caches of one node. For each data directory, this class has the place of its map and socket, the
+ * agent that serves it, and its prewarm list.
  *
  * <pre>
  * &lt;place&gt;/&lt;random&gt;                     map and socket of one directory; in /tmp if that is too long for a socket's name
@@ -82,19 +82,19 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     private static final int SHARED_REMOTE_READS = 256;
 
-    /** The same for a directory, where reads need the CPU rather than wait. */
+    /** That limit for a local directory, where reads need the CPU rather than wait. */
     private static final int LOCAL_READS = 16;
 
-    /** A start is over by then: what is done now does not compete with it. */
+    /** A start is over after this time, so later work does not compete with it. */
     private static final Duration AFTER_START = Duration.ofSeconds(2);
 
-    /** Of what a start and its first connections read; 8 MB. */
+    /** The most blocks (8 MB) that are listed as read by a start and its first connections. */
     private static final int MOST_AT_START = 1024;
 
-    /** Of what was in use when a generation ended; 64 MB, or half the cache. */
+    /** The most blocks (64 MB) that are listed as hot when a generation ends. Half the cache is a second limit. */
     private static final int MOST_HOT = 8192;
 
-    /** For the free space maps that an orderly end leaves: few and small. */
+    /** The time limit for fetching the rest of a free space map at a clean stop. Such maps are few and small. */
     private static final Duration WHOLE_LIMIT = Duration.ofSeconds(5);
 
     private final ReadThroughLibrary library;
@@ -107,13 +107,13 @@ public final class ReadThroughCaches implements AutoCloseable {
     private final SharedDisk disk = new SharedDisk(
             () -> caches.values().stream().map(cache -> cache.agent).toList());
 
-    /** It is on the disk of the caches. */
+    /** A directory on the disk of the caches. */
     private volatile Path directory;
 
     private volatile SoftLimits softLimits = SoftLimits.NONE;
     private volatile Optional<WholeFileBudget> wholeFiles = Optional.empty();
 
-    /** Of the directories that have ended: what is counted never falls. */
+    /** The figures of the caches that have ended, so that the counters never fall. */
     private ReadThroughFigures past = ReadThroughFigures.NONE;
 
     private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
@@ -123,7 +123,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     private final FairThreads remoteReads =
             new FairThreads("read-through", GUARANTEED_READS, REMOTE_READS, SHARED_REMOTE_READS);
 
-    /** One directory's. */
+    /** The cache of one data directory. */
     private static final class Cache {
         final ReadThrough agent;
         final SnapshotStore store;
@@ -132,17 +132,17 @@ public final class ReadThroughCaches implements AutoCloseable {
         final int generation;
         final long limit;
 
-        /** What is read; changed under this object's lock, with what is said of it in object storage. */
+        /** The snapshot that is read. It changes under this object's lock, together with its pin in object storage. */
         volatile SnapshotReader snapshot;
 
         /**
-         * A newer snapshot that was heard of, held, and the transactions that have to end before it is read; changed by one thread,
-         * under this object's lock.
+         * A newer snapshot that is pinned already, and the transactions that must end before it is read. One thread
+         * changes it, under this object's lock.
          */
         @Nullable
         Awaited awaited;
 
-        /** What the last generation read; set before {@link #atStart} is. */
+        /** The blocks that the last generation read. This is set before {@link #atStart}. */
         volatile List<BlockRange> inherited = List.of();
 
         /** How many blocks of each file the last generation has used. */
@@ -155,10 +155,10 @@ public final class ReadThroughCaches implements AutoCloseable {
 
         final WorkingSet workingSet = new WorkingSet();
 
-        /** How often it was remembered what is hot. */
+        /** How often the prewarm list was stored. */
         final AtomicInteger remembered = new AtomicInteger();
 
-        /** What this one's start has read; null until it is over. */
+        /** The blocks that this generation's start has read; null until the start is over. */
         volatile @Nullable List<BlockRange> atStart;
 
         Cache(
@@ -182,9 +182,9 @@ public final class ReadThroughCaches implements AutoCloseable {
     private record Awaited(Manifest snapshot, Set<String> transactions) {}
 
     /**
-     * @param libraries where the library is put; PostgreSQL's user must be able to reach it, and {@code place}
-     * @param place     for maps and sockets; made when needed
-     * @param settings  the limit of the cache is each directory's own
+     * @param libraries where the library is installed; PostgreSQL's user must be able to reach it and {@code place}
+     * @param place the directory for maps and sockets, which is created when needed
+     * @param settings their cache limit does not apply, because each directory has its own
      */
     public static ReadThroughCaches open(
             Path libraries, Path place, OsUser user, ReadThroughSettings settings, MeterRegistry meters)
@@ -202,7 +202,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         this.directory = place;
         this.fetches = ReadThroughMetrics.register(this, meters);
         threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        // A directory may be given up after the end: it is removed all the same, and nothing of it is remembered.
+        // A directory may be released after the close. It is still removed, but no prewarm list is stored for it.
         threads.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     }
 
@@ -254,12 +254,12 @@ public final class ReadThroughCaches implements AutoCloseable {
         return directory.toFile().getUsableSpace();
     }
 
-    /** Makes a directory ready for a server that is started before anybody knows what it will read. */
+    /** Prepares a directory for a server that starts before its snapshot is known. */
     void layOut(Path directory) throws IOException {
         shared.create(directory, user);
     }
 
-    /** What a server over a directory that was laid out must have in its environment. */
+    /** Returns the environment that a server needs in a directory that was laid out. */
     Map<String, String> environment(Path directory) throws IOException {
         return library.environment(requireShared(directory), directory);
     }
@@ -271,10 +271,10 @@ public final class ReadThroughCaches implements AutoCloseable {
     }
 
     /**
-     * Makes {@code pgdata} hold what a server needs to start on a snapshot, and begins to serve the rest.
+     * Writes the files that a server needs to start on a snapshot, and begins to serve the others by read-through.
      *
      * @param cacheLimit in bytes
-     * @param image      what {@code pgdata} holds
+     * @param image the files that {@code pgdata} has already
      */
     void start(
             PageSource.Start start,
@@ -340,7 +340,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         };
     }
 
-    /** What all caches of this node have done and hold. */
+    /** Returns the sum of the figures of this node's caches. */
     synchronized ReadThroughFigures figures() {
         return caches.values().stream()
                 .map(cache -> cache.agent.recentFigures())
@@ -358,7 +358,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         return ended;
     }
 
-    /** Fetches what the last start has read, because this one is about to. */
+    /** Fetches the blocks that the last start has read, because this start is about to read them too. */
     private void inherit(Cache cache, PageSource.PrewarmList list) {
         try {
             HotBlocks.Remembered remembered = list.read();
@@ -376,7 +376,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** Says in object storage that the snapshot is in use: until it does, the retention time protects it. */
+    /** Pins the snapshot in object storage. Until that succeeds, only the retention time protects it. */
     private void hold(Path pgdata, Cache cache) {
         if (caches.get(pgdata) != cache) {
             return;
@@ -391,7 +391,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** See {@link StartFiles#advance}. Of one directory by one thread at a time. */
+    /** See {@link StartFiles#advance}. Only one thread at a time may call this for a directory. */
     void advance(Path pgdata, Lsn published, RunningTransactions running) throws IOException {
         Cache cache = caches.get(pgdata);
         if (cache == null || !cache.ofGeneration) {
@@ -407,12 +407,13 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** It is the newest now. When it is read it may have been replaced long ago: so it is held from the beginning. */
+    /** Pins the newest snapshot at once, because it may have been replaced long before the server can read it. */
     private void await(Path pgdata, Cache cache, Lsn published, Set<String> transactions) throws IOException {
         Manifest known = cache.snapshot.manifest();
         Optional<Manifest> newest = cache.store
                 .newestUpTo(published)
-                // One of a later generation is not this server's past: it does not know yet that it is over.
+                // A later generation's snapshot is not in the past of this server, which does not know yet that it was
+                // replaced.
                 .filter(next -> next.end().isAfter(known.end()) && next.generation() <= cache.generation);
         synchronized (cache) {
             if (newest.isPresent() && caches.get(pgdata) == cache) {
@@ -431,7 +432,7 @@ public final class ReadThroughCaches implements AutoCloseable {
             }
             boolean moved = switchSource(cache, reader);
             cache.awaited = null;
-            // Requests that are under way to the old one are made again if its objects are deleted before they end.
+            // A running request to the old snapshot is repeated if its objects are deleted before it ends.
             cache.store.release(cache.generation, moved ? known : next);
             LOG.debug(
                     "snapshot read by generation {}: {} -> {} moved={}",
@@ -459,7 +460,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         return moved;
     }
 
-    /** All WAL is there that a server over the directory is going to replay, from {@code redo} on: what that reads is fetched. */
+    /** Fetches the blocks that the replay from {@code redo} will read. All of that WAL must be in the directory. */
     void foresee(PgWalDirectory wal, Lsn redo, Path pgdata) {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
@@ -467,7 +468,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** The server serves: what was hot is fetched once its first clients are through. */
+    /** Notes that the server serves. The hot blocks are fetched once its first clients are done. */
     void serving(Path pgdata) {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
@@ -488,7 +489,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         });
     }
 
-    /** A candidate will start beside the server: what is hot is remembered for it. */
+    /** Stores the prewarm list for a candidate that will start beside the server. */
     void share(Path pgdata) {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
@@ -496,7 +497,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** The server is a candidate: what its writer has hot is fetched while it replays. */
+    /** Fetches the writer's hot blocks for a candidate, while it replays. */
     void following(Path pgdata) {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
@@ -539,12 +540,12 @@ public final class ReadThroughCaches implements AutoCloseable {
         return Optional.ofNullable(caches.get(pgdata)).map(cache -> cache.agent);
     }
 
-    /** What its cache has done; empty if nothing of it is read through. */
+    /** Returns the figures of the directory's cache, or empty if it has none. */
     Optional<ReadThroughFigures> figures(Path pgdata) {
         return agent(pgdata).map(ReadThrough::recentFigures);
     }
 
-    /** Puts a file there that is newer than the snapshot, before the server starts. */
+    /** Adds a file that is newer than the snapshot, before the server starts. */
     void adopt(Path pgdata, Path file) {
         agent(pgdata)
                 .ifPresent(agent ->
@@ -552,10 +553,10 @@ public final class ReadThroughCaches implements AutoCloseable {
     }
 
     /**
-     * Whether a file was changed since the start, and if it was, makes it whole. Empty if the directory has it as any other
-     * has. Blocks.
+     * Returns whether a file was changed since the start, and fetches the missing blocks of a changed one. The result
+     * is empty if the file is not read through. Blocks.
      *
-     * @throws IOException if what is missing cannot be had
+     * @throws IOException if the missing blocks cannot be fetched
      */
     Optional<Boolean> changed(Path pgdata, RelationFile file) throws IOException {
         Optional<ReadThrough> agent = agent(pgdata).filter(serving -> serving.lists(file));
@@ -582,7 +583,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** Nothing runs there any more. What was hot is remembered; what lies elsewhere is removed. */
+    /**
+     * Ends the cache of a directory that no server uses any more. It stores the prewarm list, and removes the map and
+     * the socket.
+     */
     void end(Path directory) throws IOException {
         Optional<Cache> ended = take(directory);
         if (ended.isPresent()) {
@@ -626,7 +630,7 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     private static void remember(Cache cache, HotBlocks.Remembered remembered) {
         try {
-            // Nothing is left behind of a timeline that has been deleted meanwhile.
+            // A timeline that has been deleted meanwhile must not get a new object.
             if (cache.store.has(cache.snapshot.manifest())) {
                 cache.hot.remember(cache.generation, cache.remembered.incrementAndGet(), remembered);
             }
@@ -635,7 +639,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         }
     }
 
-    /** Ends all agents, and waits a moment for what is being remembered. */
+    /** Ends all agents, and waits a moment for the prewarm lists that are being stored. */
     @Override
     public void close() {
         disk.close();

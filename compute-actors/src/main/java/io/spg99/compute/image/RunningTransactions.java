@@ -3,13 +3,13 @@ package io.spg99.compute.image;
 import java.io.IOException;
 import java.util.Set;
 
-/** Port: the transactions that a server runs, those without a transaction id and those of its own workers included. */
+/** Port: the transactions that a server runs, including those without a transaction ID and those of its own workers. */
 public interface RunningTransactions {
 
     /**
-     * Names that are never given again by this server. Blocks.
+     * Returns a name for each transaction, which this server never uses again. Blocks.
      *
-     * @throws IOException if it does not answer
+     * @throws IOException if the server does not answer
      */
     Set<String> names() throws IOException;
 }

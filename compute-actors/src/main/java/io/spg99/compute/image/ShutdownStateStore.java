@@ -47,7 +47,10 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
     private static final String STATISTICS = "pg_stat/pgstat.stat";
     private static final Pattern RELATION_CACHE = Pattern.compile("(base/[0-9]+|global)/pg_internal\\.init");
 
-    /** So PostgreSQL does not remove it at its start; the guard takes it away when recovery has ended. */
+    /**
+     * This suffix keeps PostgreSQL from deleting a file at its start. The guard removes the suffix when recovery has
+     * ended.
+     */
     private static final String LEFT = ".left";
 
     /** The last bytes of the WAL. */
@@ -55,10 +58,13 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
 
     private static final Pattern FREE_SPACE_MAP = Pattern.compile("(base/[0-9]+|global)/[0-9]+_fsm(\\.[0-9]+)?");
 
-    /** Of all relation cache files and free space maps that are left: they delay the stop. Beyond it are those of some 50 GB of changed tables. */
+    /**
+     * The limit for all saved relation cache files and free space maps, because they delay the stop. It is enough for
+     * the maps of about 50 GB of changed tables.
+     */
     private static final long MOST_BYTES = 16 << 20;
 
-    /** Of the statistics: those of some 300,000 tables and indexes. */
+    /** The limit for the statistics file. It is enough for about 300,000 tables and indexes. */
     private static final long MOST_STATISTICS_BYTES = 128 << 20;
 
     private String key(int generation, Lsn end) {
@@ -66,8 +72,8 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
     }
 
     /**
-     * @param end where the WAL of the writer, {@code generation}, ends that has shut down in {@code pgdata}
-     * @param wal its last bytes
+     * @param end the end of the WAL of {@code generation}, the writer that has shut down in {@code pgdata}
+     * @param wal the last bytes of that WAL
      */
     void save(int generation, Lsn end, byte[] wal, Path pgdata, ReadThroughCaches caches) throws IOException {
         String key = key(generation, end);
@@ -100,7 +106,9 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         tar.closeArchiveEntry();
     }
 
-    /** @return bytes added; 0 if the file has more than {@code most}, and is left behind */
+    /**
+     * @return the bytes added; 0 if the file is larger than {@code most} and so is not saved
+     */
     private static long add(Path file, long most, Path pgdata, TarArchiveOutputStream tar) throws IOException {
         String name = pgdata.relativize(file).toString();
         long size = Files.size(file);
@@ -120,7 +128,9 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         return kind.matcher(pgdata.relativize(file).toString()).matches();
     }
 
-    /** The relation cache files, and after them the free space maps that were written since the server was configured. */
+    /**
+     * Returns the relation cache files, and then the free space maps that were written since the server was configured.
+     */
     private static List<Path> changed(Path pgdata, ReadThroughCaches caches) throws IOException {
         FileTime since = Files.getLastModifiedTime(pgdata.resolve("pg_hba.conf"));
         try (Stream<Path> base = Files.walk(pgdata.resolve("base"));
@@ -141,7 +151,9 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         }
     }
 
-    /** A file that was only read through looks as if it had been written to; one that was written to may lack blocks. */
+    /**
+     * Asks the cache first. A file that was only read through has a new time too, and a changed one may lack blocks.
+     */
     private static boolean isChanged(Path pgdata, Path map, FileTime since, ReadThroughCaches caches)
             throws IOException {
         Optional<RelationFile> file = RelationFile.parse(pgdata.relativize(map).toString());
@@ -155,8 +167,8 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
     }
 
     /**
-     * What {@code generation} left at {@code end}, if it did. All of it is in the WAL or can be done without: what cannot be read, or is
-     * not what was written, is named in the log and left alone.
+     * Returns the state that {@code generation} saved at {@code end}, if there is one. All of it is either in the WAL
+     * or optional, so an unreadable or damaged state is logged and ignored.
      */
     Estate read(int generation, Lsn end) {
         String key = key(generation, end);
@@ -165,7 +177,7 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         } catch (FileNotFoundException e) {
             LOG.debug("the last generation left nothing: object={}", key, e);
         } catch (IOException | RuntimeException e) {
-            // The parser meets what is damaged before the checksum does, and may not have expected it.
+            // The parser meets damaged bytes before the checksum is verified, and may throw any exception.
             LOG.warn(
                     "starting without what the last generation left, which is damaged or cannot be read: object={} reason={}",
                     key,
@@ -187,13 +199,14 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
                     || FREE_SPACE_MAP.matcher(name).matches()) {
                 files.put(name, tar.readAllBytes());
             } else {
-                // Of a newer version, perhaps: what is known is of use without it.
+                // A newer release may have written this entry. The known entries are useful without it.
                 LOG.info("not known, left alone: entry={}", name);
             }
         }
         content.finish();
         if (!content.isChecked()) {
-            // Written by commit 5a1d9dc. A wrong bit in these would go unnoticed, or keep the server from starting.
+            // Commit 5a1d9dc wrote no checksum. A wrong bit in these files would go unnoticed, or keep the server from
+            // starting.
             files.keySet().removeIf(name -> RELATION_CACHE.matcher(name).matches());
             wal = new byte[0];
         }
@@ -205,7 +218,7 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         for (Map.Entry<String, byte[]> entry : files.entrySet()) {
             String name = entry.getKey();
             Path file = pgdata.resolve(RELATION_CACHE.matcher(name).matches() ? name + LEFT : name);
-            // A database that was made since has no directory before its WAL is replayed.
+            // A database that was created since the snapshot has no directory until its WAL is replayed.
             Path parent = file.getParent();
             if (parent != null && Files.isDirectory(parent, LinkOption.NOFOLLOW_LINKS)) {
                 user.writePrivate(file, entry.getValue());

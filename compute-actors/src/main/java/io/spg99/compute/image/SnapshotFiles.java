@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Generations start on the newest snapshot of their timeline, or on its base image while there is none: on a copy of the image
- * that has what PostgreSQL must have to start, while everything else is read through.
+ * Starts generations on the newest snapshot of their timeline, or on its base image while there is none. A data
+ * directory is a copy of the image, with the files that PostgreSQL needs to start. Everything else is read through.
  */
 public final class SnapshotFiles implements StartFiles {
 
@@ -35,7 +35,7 @@ public final class SnapshotFiles implements StartFiles {
     private final PlatformArchitecture architecture;
     private final IndexCache indexes = new IndexCache();
 
-    /** Of base images, which never change. */
+    /** The contents of base images, which never change. */
     private final Map<String, PostgresDirectory.Content> contents = new ConcurrentHashMap<>();
 
     public SnapshotFiles(
@@ -107,7 +107,7 @@ public final class SnapshotFiles implements StartFiles {
             PostgresDirectory.requireBeginningWith(files, base);
         }
         PostgresDirectory.Content content = content(image, files);
-        // A timeline without one begins with its image, which is a snapshot that needs no layer.
+        // A timeline without a snapshot begins with its image, which counts as a snapshot that needs no layer.
         return newest.orElseGet(() -> content.imageManifest(image, base));
     }
 
@@ -155,7 +155,7 @@ public final class SnapshotFiles implements StartFiles {
                 && manifest.image().equals(image);
     }
 
-    /** A thousand files are looked at once, not at every start. */
+    /** Caches the result, so that the image's thousand files are not examined at every start. */
     private PostgresDirectory.Content content(String image, Path files) throws IOException {
         PostgresDirectory.Content known = contents.get(image);
         if (known == null) {

@@ -19,14 +19,14 @@ import java.util.Optional;
 public interface StartFiles {
 
     /**
-     * Makes {@code directory}, which must not exist, hold what all timelines with this base image have in common, belonging to
-     * the user PostgreSQL runs as, without WAL. Blocks.
+     * Creates {@code directory}, which must not exist, with the files that all timelines of this base image have in
+     * common. The files belong to PostgreSQL's user, and include no WAL. Blocks.
      *
      * @param image key of the base image
      */
     void layOut(String image, Path directory) throws IOException;
 
-    /** What a server that is started over a directory that was laid out must have in its environment. Blocks. */
+    /** Returns the environment that a server needs in a directory that was laid out. Blocks. */
     Map<String, String> environment(Path directory) throws IOException;
 
     /** Returns what a confined server over a directory that was laid out needs outside of it. Blocks. */
@@ -35,11 +35,12 @@ public interface StartFiles {
     }
 
     /**
-     * The newest complete state of a timeline (all there is in object storage is in every later generation's history). Blocks.
+     * Finds the newest complete state of a timeline. Everything in object storage is in the history of every later
+     * generation. Blocks.
      *
-     * @param image      key of the timeline's base image
-     * @param previous   no generation between this one and {@code generation} was started
-     * @param cacheLimit bytes of what is read through that may be local before something is given back
+     * @param image key of the timeline's base image
+     * @param previous no generation between this one and {@code generation} was started
+     * @param cacheLimit the bytes of the read-through cache above which blocks are evicted
      */
     Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit) throws IOException;
 
@@ -49,18 +50,18 @@ public interface StartFiles {
         throw new IOException("a replica needs snapshots, and this node has none");
     }
 
-    /** What a directory that was {@linkplain #layOut laid out} and is not used yet is to hold. */
+    /** The files for a directory that was {@linkplain #layOut laid out} and is not used yet. */
     interface Chosen {
 
-        /** End of the snapshot, or of the image if that is all there is. */
+        /** Returns the end of the snapshot, or of the image if there is no snapshot. */
         Lsn end();
 
-        /** Makes its control file, which says where recovery begins. Blocks. */
+        /** Writes the control file, which says where recovery begins. Blocks. */
         void begin(Path pgdata) throws IOException;
 
         /**
-         * After {@link #begin}: makes it hold everything, or enough of it for a server with the {@link #environment} that this
-         * directory was laid out for. Blocks.
+         * Writes the other files, or as many as a server needs that has the directory's {@link #environment}. Call it
+         * after {@link #begin}. Blocks.
          */
         void lay(Path pgdata) throws IOException;
     }
@@ -72,20 +73,20 @@ public interface StartFiles {
     void inherit(Estate estate, Path pgdata) throws IOException;
 
     /**
-     * All WAL is there that a server over {@code pgdata}, which was materialized, is going to replay, from {@code redo} on. Does not
-     * block.
+     * Fetches the blocks that the replay from {@code redo} will read. {@code pgdata} must have its files and all of
+     * that WAL. Does not block.
      */
     void foresee(PgWalDirectory wal, Lsn redo, Path pgdata);
 
-    /** The server over {@code pgdata} serves. Does not block. */
+    /** Notes that the server in {@code pgdata} serves. Does not block. */
     void serving(Path pgdata);
 
     /**
-     * What is read through is read from the newest snapshot, as soon as no transaction runs any more that did when that was heard of;
-     * what the server has changed is given back then where the snapshot has it and space is needed. To be called now and then while
-     * the server over {@code pgdata} serves. Blocks.
+     * Switches the read-through cache to the newest snapshot, once all transactions have ended that were running when
+     * that snapshot became known. Changed blocks that the snapshot has can then be evicted. Call this regularly while
+     * the server in {@code pgdata} serves. Blocks.
      *
-     * @param published end of the newest snapshot heard of
+     * @param published the end of the newest known snapshot
      */
     void advance(Path pgdata, Lsn published, RunningTransactions running) throws IOException;
 
@@ -109,15 +110,15 @@ public interface StartFiles {
     /** The server whose snapshot {@link #chooseForReplica} has chosen is the writer now. Does not block. */
     default void promoted(Path pgdata) {}
 
-    /** What the cache of {@code pgdata} has done; empty if nothing of it is read through. */
+    /** Returns the figures of the cache of {@code pgdata}, or empty if it has none. */
     Optional<ReadThroughFigures> cache(Path pgdata);
 
     /** Lets the cache of {@code pgdata} grow while the disk has room, unless its profile's limit is hard. */
     default void allowBorrowing(Path pgdata, String profile) {}
 
     /**
-     * @param bytes            above which blocks are evicted now
-     * @param evictedNearShare see {@link io.spg99.snapshot.readthrough.ReadThrough#evictedNearShare}
+     * @param bytes the size above which blocks are evicted now
+     * @param evictedNearShare see {@code ReadThrough#evictedNearShare}
      */
     record CacheLimit(long bytes, long evictedNearShare) {}
 
@@ -146,14 +147,14 @@ public interface StartFiles {
     default void release(Path directory) throws IOException {}
 
     /**
-     * Takes back what {@link #layOut} made, for good: afterwards {@code pgdata} does not exist, nor does anything that a
-     * generation wrote there. Nothing uses it any more. Blocks.
+     * Undoes {@link #layOut} for a directory that nothing uses any more. Afterwards neither {@code pgdata} exists nor
+     * anything that a generation wrote there. Blocks.
      */
     void discard(String image, Path pgdata) throws IOException;
 
     /**
-     * As {@link #discard} for a directory of which nothing is known but that it was laid out, perhaps by an earlier run of the
-     * program: removes it, and what belongs to it elsewhere. Blocks.
+     * Like {@link #discard}, for a directory whose image is unknown, such as one of an earlier run of the program. It
+     * also removes what belongs to the directory elsewhere. Blocks.
      */
     void remove(Path directory) throws IOException;
 

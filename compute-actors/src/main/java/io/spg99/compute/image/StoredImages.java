@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Base images in object storage. Databases need every bit of theirs for as long as they live, and an image that is made anew is not
- * the same: so there is a copy of each, and what is damaged is replaced by the other.
+ * Base images in object storage. A database needs every bit of its image for as long as it lives, and a rebuilt image
+ * would differ. So each image is stored twice, and a damaged copy is replaced by the other one.
  *
  * <pre>
  * images/&lt;key&gt;.tar.zst        whoever puts it first decides
@@ -56,15 +56,17 @@ record StoredImages(ObjectStore objects) {
         return objects.exists(name(key)) || objects.exists(copyName(key));
     }
 
-    /** @return false if there is one already: that is the one to use */
+    /**
+     * @return false if the image exists already; the caller must then use the stored one
+     */
     boolean publish(String key, Path archive) throws IOException {
         return objects.putIfAbsent(name(key), archive);
     }
 
     /**
-     * Brings an image's archive to {@code directory}, checked. Blocks.
+     * Downloads an image's archive to {@code directory}, and verifies it. Blocks.
      *
-     * @throws IOException naming the objects, if neither is what was written
+     * @throws IOException if both copies are damaged; the message names the objects
      */
     Path fetch(String key, Path directory) throws IOException {
         Path archive = directory.resolve("image.tar.zst");

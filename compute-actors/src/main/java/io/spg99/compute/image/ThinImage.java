@@ -13,14 +13,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A base image without its relations: some twenty small files, kept in memory. The relations are 650 files, which take longer to copy than
- * PostgreSQL to start, and of which a start reads a few blocks; in a thin directory they are read where the image lies.
+ * A base image without its relations: about twenty small files, which are kept in memory. The relations are 650 files.
+ * Copying them takes longer than PostgreSQL's start, which reads only a few of their blocks. So a thin directory reads
+ * them from the image itself.
  *
- * @param directories parents first
+ * @param directories sorted with parents first
  */
 record ThinImage(List<String> directories, Map<String, byte[]> files) {
 
-    /** In a thin directory: it is renamed between being laid out and its use. */
+    /** This file marks a thin directory. The path would not do, because a directory is renamed before its use. */
     private static final String MARK = "spg99_thin";
 
     /** @param image the files of a base image */
@@ -57,7 +58,7 @@ record ThinImage(List<String> directories, Map<String, byte[]> files) {
         return Files.exists(directory.resolve(MARK));
     }
 
-    /** What a directory that was laid out, thin or whole, holds of its image. */
+    /** Returns the files of its image that a directory has, whether it was laid out thin or whole. */
     static PostgresDirectory.Content heldBy(Path directory, PostgresDirectory.Content image) {
         if (!isThin(directory)) {
             return image;

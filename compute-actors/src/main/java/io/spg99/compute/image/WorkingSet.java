@@ -36,7 +36,7 @@ final class WorkingSet {
     /** Joining ranges across a wider gap would fetch mostly blocks that nobody has read. */
     private static final int WIDEST_GAP = 16;
 
-    /** So many blocks are compressed together. */
+    /** This many blocks are compressed together. */
     private static final int GROUP = 8;
 
     private final AtomicBoolean fetching = new AtomicBoolean();

@@ -1,6 +1,6 @@
 /**
- * Where the files come from that a generation starts on: the base image of a timeline, its newest snapshot, and what is read through
- * while it runs; what it leaves to the next.
+ * Provides the files on which a generation starts: the base image of its timeline, the newest snapshot, and the
+ * read-through cache. It also saves the shutdown state for the next generation.
  */
 @NullMarked
 package io.spg99.compute.image;

@@ -6,11 +6,11 @@ import java.time.Instant;
 /**
  * A message of a server, as its tenant may see it.
  *
- * @param at       when it was read
+ * @param at when it was read
  * @param severity PostgreSQL's word: {@code ERROR}, {@code LOG}
- * @param code     SQLSTATE; empty if it has none
- * @param process  id of the process that said it; 0 for the platform
- * @param message  its text, with line feeds but no other control characters
+ * @param code SQLSTATE; empty if it has none
+ * @param process id of the process that logged it; 0 for the platform
+ * @param message its text, with line feeds but no other control characters
  */
 public record LogLine(Instant at, String severity, String code, int process, String message) {
 

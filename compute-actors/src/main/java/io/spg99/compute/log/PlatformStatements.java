@@ -18,7 +18,7 @@ public final class PlatformStatements {
     /** The library spg99_statistics gives the platform's statements IDs with these upper 32 bits. */
     public static final long UPPER_ID_BITS = 0x53504739L;
 
-    /** As they are sent, or with their constants taken out. */
+    /** Matches these statements as they are sent, and also with their constants replaced by parameters. */
     private static final Pattern OWN = Pattern.compile(
             "SELECT pg_catalog\\.set_config\\(|SELECT (?:'l'|\\$1), pg_catalog\\.encode\\(|SET (?:LOCAL )?statement_timeout = 0"
                     + "|DISCARD (?:ALL|SEQUENCES)|RESET ALL");

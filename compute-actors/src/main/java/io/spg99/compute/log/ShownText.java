@@ -3,10 +3,10 @@ package io.spg99.compute.log;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Statements and messages as people may see them who may see no password, or no row. */
+/** Prepares statements and messages for readers who must see no password, or no row. */
 public final class ShownText {
 
-    /** Whoever writes this word into a statement may write a secret behind it. */
+    /** A statement with one of these words may have a secret after it. */
     private static final Pattern ABOUT_PASSWORDS =
             Pattern.compile("password|scram-sha-256\\$", Pattern.CASE_INSENSITIVE);
 
@@ -15,7 +15,7 @@ public final class ShownText {
 
     private static final Pattern ABOUT_LOGINS = Pattern.compile("password|identified", Pattern.CASE_INSENSITIVE);
 
-    /** The group is there if a string begins in the token. */
+    /** The group matches if a string begins in the token. */
     private static final Pattern QUOTED_TOKEN = Pattern.compile(" at or near \"(\\$\\D|[^']*')?");
 
     private static final Pattern IN_ADDRESS = Pattern.compile("(://[^\\s/:@']*:)[^\\s'@]++@");
@@ -29,12 +29,12 @@ public final class ShownText {
 
     private static final Pattern FIRST_COMMENT = Pattern.compile("^\\s*+/\\*[^*]*+(?<!/)\\*/\\s*+");
 
-    /** Control characters but the line feed, and those that turn the direction of what follows. */
+    /** Control characters other than the line feed, and the characters that change the direction of text. */
     private static final Pattern HARMFUL = Pattern.compile("[\\p{Cc}\\u2028-\\u202e\\u2066-\\u2069&&[^\\n]]");
 
     private ShownText() {}
 
-    /** Without what may be a password: all from the first constant on, if the text speaks of one. */
+    /** If the text mentions a password, removes everything from its first constant on. */
     public static String withoutSecrets(String text) {
         String shown =
                 IN_OPTIONS.matcher(IN_ADDRESS.matcher(text).replaceAll("$1…@")).replaceFirst("$1…");
@@ -70,12 +70,12 @@ public final class ShownText {
         return message;
     }
 
-    /** With a mark in the place of each character that does something to a terminal. */
+    /** Replaces each character that could control a terminal with a mark. */
     public static String harmless(String text) {
         return HARMFUL.matcher(text.replace("\t", "    ")).replaceAll("\ufffd");
     }
 
-    /** The first {@code limit} characters, and whether there were more. */
+    /** Returns the first {@code limit} characters, with a mark if there were more. */
     public static String shortened(String text, int limit) {
         if (text.length() <= limit) {
             return text;

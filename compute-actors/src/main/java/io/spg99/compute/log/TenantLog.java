@@ -23,10 +23,10 @@ import java.util.regex.Pattern;
  */
 public final class TenantLog {
 
-    /** {@code log_line_prefix} of a server whose log this can read. */
+    /** The {@code log_line_prefix} that this class expects. */
     public static final String PREFIX = "[%p] %b %e ";
 
-    /** Such a line; further ones of the same message begin with a tab. */
+    /** A line with that prefix. Further lines of the same message begin with a tab. */
     private static final Pattern LINE = Pattern.compile(
             "\\[(\\d{1,9})] ([a-z ]+) ([0-9A-Z]{5}) (PANIC|FATAL|ERROR|WARNING|LOG):  (.*)", Pattern.DOTALL);
 
@@ -40,7 +40,7 @@ public final class TenantLog {
 
     private static final String NO_ERROR = "00000";
 
-    /** They run the tenant's statements and functions. */
+    /** The kinds of process that run the tenant's statements and functions. */
     private static final Set<String> TENANTS = Set.of(
             "client backend",
             "parallel worker",
@@ -49,7 +49,10 @@ public final class TenantLog {
             "logical replication parallel worker",
             "logical replication tablesync worker");
 
-    /** Ends of connections with the server, and logins of the Gateway that came too early: clients notice neither. */
+    /**
+     * The errors for ended server connections, and for logins of the Gateway that came too early. Clients notice
+     * neither.
+     */
     private static final Set<String> BEHIND_THE_GATEWAY = Set.of("57P01", "57P03", "28000", "3D000");
 
     /** The postmaster reports with these words that a process has crashed, or was killed for lack of memory. */
@@ -65,10 +68,10 @@ public final class TenantLog {
     /** More is read than kept, so that a password at the end of what is kept is still recognized. */
     private static final int READ_LIMIT = MESSAGE_LIMIT + 500;
 
-    /** Lines that wait to be taken; a second's worth of those that come at the highest rate. */
+    /** The most lines that wait to be taken. This is also the largest burst. */
     static final int WAITING = 500;
 
-    /** Characters taken at once: they travel in one message between nodes. */
+    /** The most characters that are taken at once, because they travel in one message between nodes. */
     private static final int AT_ONCE = 50_000;
 
     /** The sustained rate limit, after a burst of {@link #WAITING} lines. */
@@ -96,7 +99,10 @@ public final class TenantLog {
     /** By process id, oldest first. */
     private final SequencedMap<Integer, String> announced = new LinkedHashMap<>();
 
-    /** Each line that is kept moves it on by {@link #PER_LINE}, at most to now; it is {@link #WAITING} lines behind at most. */
+    /**
+     * The state of the rate limit. Each kept line advances it by {@link #PER_LINE}, but not beyond the present. It is
+     * never more than {@link #WAITING} lines behind.
+     */
     private Instant due = Instant.EPOCH;
 
     private long dropped;
@@ -113,7 +119,7 @@ public final class TenantLog {
     /**
      * Does not block.
      *
-     * @return true if there is something to be taken that was not there before
+     * @return true if lines can be taken now, and none could before
      */
     public synchronized boolean accept(String line) {
         boolean none = waiting.isEmpty() && dropped == 0;

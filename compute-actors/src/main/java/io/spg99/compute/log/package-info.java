@@ -1,4 +1,4 @@
-/** What a server's log has for the tenant whose server it is. */
+/** Selects the lines of a server's log that its tenant may see, and removes secrets from them. */
 @NullMarked
 package io.spg99.compute.log;
 

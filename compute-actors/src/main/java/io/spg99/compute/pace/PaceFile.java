@@ -27,9 +27,9 @@ public final class PaceFile {
     private static final int REPORT_LENGTH = 2 * Long.BYTES;
 
     /**
-     * What the server says.
+     * The figures that the server reports.
      *
-     * @param waited by its sessions since its start
+     * @param waited the time that its sessions have waited since its start
      * @param walEnd zero until it has written WAL
      */
     record Report(Duration waited, Lsn walEnd) {}

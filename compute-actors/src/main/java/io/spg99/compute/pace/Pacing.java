@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies a {@link WritePace} to a running server, once in each sample.
  *
- * @param slows  whether the server was last given a rate
- * @param waited by its sessions since its start
+ * @param slows whether the server was last given a rate
+ * @param waited the time that its sessions have waited since its start
  * @param checkpoint where its last checkpoint record begins; empty before the first sample
  * @param walEnd the end of its WAL; empty until it has written some
  */

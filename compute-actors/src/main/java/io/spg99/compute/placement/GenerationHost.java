@@ -30,7 +30,7 @@ public final class GenerationHost {
     /**
      * Starts a generation, which ends with its owner. Answer: {@link Begun}.
      *
-     * @param owner told everything that the generation says
+     * @param owner receives all events of the generation
      */
     public record Begin(GenerationSpec spec, ActorRef<GenerationEvent> owner, ActorRef<Begun> replyTo)
             implements Request, ComputeMessage {}
@@ -72,7 +72,7 @@ public final class GenerationHost {
     /**
      * Creates a host on which every generation ends with its owner.
      *
-     * @param here a generation on this node
+     * @param here creates a generation on this node
      */
     public static Behavior<Begin> create(
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {

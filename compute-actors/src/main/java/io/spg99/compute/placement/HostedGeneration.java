@@ -91,7 +91,9 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     /** The generation's final event. */
     private Optional<GenerationEvent.Ended> ended = Optional.empty();
 
-    /** @param generation one that reports to the actor it is given */
+    /**
+     * @param generation creates a generation that reports to the given actor
+     */
     static Behavior<GenerationCommand> create(
             int number,
             Function<ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,

@@ -62,7 +62,9 @@ public final class Placement
 
     private static final Duration AVOID_TIME = Duration.ofMinutes(10);
 
-    /** @param host empty: here */
+    /**
+     * @param host empty for this node
+     */
     private record Place(Optional<ActorRef<GenerationHost.Begin>> host) {
         static final Place HERE = new Place(Optional.empty());
 
@@ -98,7 +100,7 @@ public final class Placement
     private volatile List<Place> places = List.of(Place.HERE);
 
     /**
-     * @param here a generation on this node
+     * @param here creates a generation on this node
      * @param alwaysFits selects the generations that every node admits, so that they need not leave a full one
      * @param zones returns the zone of another node, or of this one for an empty address
      */
@@ -115,9 +117,9 @@ public final class Placement
     }
 
     /**
-     * Keeps the list of nodes up to date; to be spawned once.
+     * Returns the actor that keeps the list of nodes up to date. Spawn it once.
      *
-     * @param own through which other nodes begin generations here, if they do
+     * @param own the host through which other nodes start generations here, if there is one
      */
     public Behavior<Receptionist.Listing> follow(Optional<ActorRef<GenerationHost.Begin>> own) {
         return Behaviors.setup(context -> {
@@ -136,7 +138,7 @@ public final class Placement
         });
     }
 
-    /** A generation at the place that is the best for it now. */
+    /** Returns a generation on the node that is best for it now. */
     @Override
     public Behavior<GenerationCommand> apply(GenerationSpec spec, ActorRef<GenerationEvent> owner) {
         Run run = new Run(spec.databaseId(), spec.generation());
@@ -283,7 +285,7 @@ public final class Placement
                 .collect(Collectors.toSet());
     }
 
-    /** How many nodes there are, this one included. */
+    /** Returns the number of nodes, including this one. */
     int places() {
         return places.size();
     }
@@ -453,7 +455,7 @@ public final class Placement
                 : others.get(Math.floorMod(turn + spec.databaseId().hashCode(), others.size()));
     }
 
-    /** Takes a run from the list when its actor has ended, however that comes. */
+    /** Removes a run from the list when its actor has ended, for whatever reason. */
     private final class Forget extends BehaviorInterceptor<GenerationCommand, GenerationCommand> {
 
         private final Run run;

@@ -37,7 +37,10 @@ public interface Relocation {
         return false;
     }
 
-    /** Returns true if a node with room for the standby would be lost together with its writer less easily than its own. */
+    /**
+     * Returns true if a node with room for the standby is less likely to be lost together with the writer than its
+     * current node.
+     */
     default boolean hasBetterNodeForStandby(
             String databaseId, int standby, int writer, String image, ServerProfile profile) {
         return false;

@@ -18,8 +18,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Stands for a generation that runs on another node: to its owner it is that generation, and the loss of the node is the
- * generation's end. When this is gone the other node ends what is left there, as soon as it can be told or notices.
+ * A proxy for a generation that runs on another node. Its owner treats it as that generation, and the loss of the node
+ * as the generation's end. When the proxy has stopped, the other node ends the generation as soon as it learns of that.
  *
  * <pre>
  * it happens                         it does
@@ -34,7 +34,7 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
 
     private static final Duration BEGIN_LIMIT = Duration.ofSeconds(5);
 
-    /** As long as a Database actor waits before it stops what it has killed. */
+    /** A Database actor waits as long before it stops a generation that it has killed. */
     private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
 
     /** A Database actor sends only a few commands before the first reply. */
@@ -64,7 +64,7 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
     private final List<GenerationCommand> early = new ArrayList<>();
     private Optional<ActorRef<GenerationCommand>> generation = Optional.empty();
 
-    /** Begins at once. */
+    /** Starts the generation on the other node at once. */
     static Behavior<GenerationCommand> create(
             GenerationSpec spec, ActorRef<GenerationHost.Begin> host, ActorRef<GenerationEvent> owner) {
         return create(
@@ -75,7 +75,7 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
                 owner);
     }
 
-    /** Stands for a candidate that already runs on the node of {@code host}. */
+    /** Creates a proxy for a candidate that already runs on the node of {@code host}. */
     static Behavior<GenerationCommand> adopt(
             String databaseId, int number, ActorRef<GenerationHost.Request> host, ActorRef<GenerationEvent> owner) {
         return create(

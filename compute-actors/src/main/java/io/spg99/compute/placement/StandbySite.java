@@ -3,7 +3,10 @@ package io.spg99.compute.placement;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** How a node lies to the writer and the Database actor of a standby. A writer is lost when either of their nodes is. */
+/**
+ * Where a node lies relative to the writer and the Database actor of a standby. A writer is lost when either of their
+ * nodes is.
+ */
 record StandbySite(boolean hasWriter, boolean hasActor, boolean sharesZone) {
 
     /** The site that is least likely to be lost together with the writer comes first. */

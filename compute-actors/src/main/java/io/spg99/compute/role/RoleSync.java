@@ -35,7 +35,10 @@ import java.util.stream.Collectors;
  */
 final class RoleSync {
 
-    /** The catalog keeps so many of a database's own roles. The library has the same limit for {@code postgres}. */
+    /**
+     * The catalog keeps at most this many of a database's own roles. The library has the same limit for
+     * {@code postgres}.
+     */
     static final int MOST_ROLES = 5000;
 
     private static final Duration CATALOG_LIMIT = Duration.ofSeconds(8);

@@ -8,7 +8,7 @@ package io.spg99.compute.role;
  */
 public record SharedRole(String id, Way way, boolean everywhere, RoleDefinition definition) {
 
-    /** Says why the database has the role. Among roles of one name, the one with the earliest way counts. */
+    /** Says why the database has the role. Among roles of one name, the one whose way is listed first here wins. */
     public enum Way {
         /** The role was created in this database. */
         FIRST,

@@ -15,12 +15,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What the agent of a generation tells the extension spg99 with each look: JSON in a file of PGDATA, which a function of the
- * extension reads.
+ * The status that a generation's agent gives to the extension spg99 at each sample. It is a JSON file in PGDATA, which
+ * a function of the extension reads.
  *
- * <p>It is written over in place, as a new file each second would slow the starts of others (ext4 without a journal). So that a
- * reader who comes in the middle finds valid JSON too, all numbers are padded: whatever is said, every character but a digit
- * stays where it was.
+ * <p>The file is overwritten in place, because a new file each second would slow the starts of other servers (ext4
+ * without a journal). All numbers are padded, so that only digits change, and a reader finds valid JSON even during a
+ * write.
  */
 record AgentStatus(
         int generation, String profile, String timeline, Lsn snapshot, long cacheLimit, ReadThroughFigures cache) {

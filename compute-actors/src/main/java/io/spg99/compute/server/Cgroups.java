@@ -11,15 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds servers to the processors and the memory of their profiles by cgroup v2, one group for each generation. Only where the
- * program was given a part of the tree that it may write to and that hands {@code cpu} and {@code memory} on: its own group's
- * parent, as with systemd's {@code Delegate=} and {@code DelegateSubgroup=}, or its own group, if that is the root.
+ * Limits servers to the CPUs and the memory of their profiles, with one cgroup v2 group for each generation. This works
+ * only if the program may write to a part of the tree that delegates {@code cpu} and {@code memory}. That part is the
+ * parent of its own group, as with systemd's {@code Delegate=} and {@code DelegateSubgroup=}, or its own group if that
+ * is the root.
  */
 public final class Cgroups {
 
     private static final Logger LOG = LoggerFactory.getLogger(Cgroups.class);
 
-    /** Of {@code cpu.max}, in microseconds. */
+    /** The period of {@code cpu.max}, in microseconds. */
     private static final int PERIOD = 100_000;
 
     /** The default of {@code cpu.weight}, which the node's own process has. Every commit and every wake passes through it. */
@@ -41,14 +42,14 @@ public final class Cgroups {
         return of(MOUNT, Path.of("/proc/" + pid + "/cgroup")).isPresent();
     }
 
-    /** Empty where limits cannot be enforced. */
+    /** Returns empty where limits cannot be enforced. */
     static Optional<Cgroups> ofThisProcess() {
         return of(MOUNT, Path.of("/proc/self/cgroup"));
     }
 
     /**
-     * @param mount  where cgroup v2 is mounted
-     * @param member a file as {@code /proc/self/cgroup}
+     * @param mount where cgroup v2 is mounted
+     * @param member a file in the format of {@code /proc/self/cgroup}
      */
     static Optional<Cgroups> of(Path mount, Path member) {
         try (Stream<String> lines = Files.lines(member)) {
@@ -101,7 +102,7 @@ public final class Cgroups {
         }
     }
 
-    /** To be called when no process is left in it. */
+    /** Removes a group. No process may be left in it. */
     void remove(String name) {
         try {
             Files.deleteIfExists(parent.resolve(name));

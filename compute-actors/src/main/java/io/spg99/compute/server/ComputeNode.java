@@ -183,7 +183,10 @@ public class ComputeNode implements AutoCloseable {
         launcher.defaults().put(parameter, value);
     }
 
-    /** A server connects to nothing for the policy's purpose before this is called, and never to its neighbours. */
+    /**
+     * Until this is called, servers connect to nothing for the policy's purpose. They never connect to their
+     * neighbours.
+     */
     public void allowSources(SourcePolicy policy) {
         sources.use(policy.andPlatform(isOwnServer));
     }

@@ -26,7 +26,7 @@ public final class OomScore {
 
     private static final int HIGHEST = 1000;
 
-    /** A score follows the memory in so many steps, so that a server of steady size causes no writes. */
+    /** A score follows the memory in this many steps, so that a server of steady size causes no writes. */
     private static final int STEPS = 10;
 
     /** The system database's score, which is above the highest sum that the node's own process can have. */
@@ -48,7 +48,10 @@ public final class OomScore {
         write(postmaster, ofTenant(LOWEST, 0));
     }
 
-    /** For a server that nobody samples, and that is cheap to lose. Blocks briefly. */
+    /**
+     * Makes the kernel end this server first. It suits one that nobody samples, and that is cheap to lose. Blocks
+     * briefly.
+     */
     static void killFirst(long postmaster) {
         write(postmaster, HIGHEST);
     }

@@ -17,9 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Extensions that the owner of a database may create though PostgreSQL has them for superusers only: their files say "trusted", as
- * those of hstore do, and give him what they keep from others. None reads files of the server or runs programs there. The library
- * spg99_owner limits where dblink and postgres_fdw connect to.
+ * The extensions that a database's owner may create, although PostgreSQL reserves them for superusers. Their control
+ * files are marked as trusted, as that of hstore is, and their scripts give the owner the rights that other roles lack.
+ * None reads files of the server or runs programs there. The library spg99_owner limits where dblink and postgres_fdw
+ * connect to.
  */
 final class OwnerExtensions {
 
@@ -27,7 +28,7 @@ final class OwnerExtensions {
 
     private static final String USE_OF = "GRANT USAGE ON FOREIGN DATA WRAPPER %s TO @extowner@ WITH GRANT OPTION;";
 
-    /** By name; what their scripts do at the end. */
+    /** The statements that are appended to each extension's scripts, by the extension's name. */
     private static final Map<String, String> ALLOWED = Map.ofEntries(
             Map.entry("amcheck", """
                     GRANT EXECUTE ON FUNCTION bt_index_check(regclass), bt_index_check(regclass, boolean),
@@ -62,8 +63,7 @@ final class OwnerExtensions {
             Map.entry("refint", ""),
             Map.entry("sslinfo", ""),
             Map.entry("xml2", ""),
-            // Of those that come with an installed PostgreSQL, what has functions and types of its own and nothing
-            // else.
+            // These come with an installed PostgreSQL, and have nothing but their own functions and types.
             Map.entry("address_standardizer", ""),
             Map.entry("address_standardizer_data_us", ""),
             Map.entry("hypopg", "GRANT SELECT ON hypopg_list_indexes, hypopg_hidden_indexes TO PUBLIC;"),
@@ -83,10 +83,10 @@ final class OwnerExtensions {
     private static final Pattern TRUSTED =
             Pattern.compile("^\\s*trusted\\s*=\\s*'?(true|on|yes|1)\\b", Pattern.CASE_INSENSITIVE | Pattern.MULTILINE);
 
-    /** At the end of a control file, where the last word counts. */
+    /** This is appended to a control file, where the last value of a parameter counts. */
     private static final String TRUST = "trusted = true\n";
 
-    /** For as long as the settings say so. */
+    /** This form is removed again when the setting no longer lists the extension. */
     private static final String TRUST_BY_SETTING = "# By spg99.compute.extensions:\n" + TRUST;
 
     private static final Pattern VERSION = Pattern.compile("^default_version\\s*=\\s*'([^']+)'", Pattern.MULTILINE);
@@ -94,11 +94,11 @@ final class OwnerExtensions {
     private OwnerExtensions() {}
 
     /**
-     * Changes the files of those that are there. The directory is the platform's own.
+     * Changes the files of the allowed extensions that the build has. The directory belongs to the platform.
      *
-     * @param more names of others
-     * @return the library that collects statistics of statements, if it is there
-     * @throws IOException also if one of the others is not there
+     * @param more the names of further extensions
+     * @return the library that collects statistics of statements, if the build has it
+     * @throws IOException also if the build lacks one of the further extensions
      */
     static Optional<String> allow(PostgresBinaries binaries, List<String> more) throws IOException {
         Path directory = binaries.extensions();
@@ -177,7 +177,7 @@ final class OwnerExtensions {
         return version.group(1);
     }
 
-    /** Whatever way CREATE EXTENSION or an update takes, it ends with one of these scripts. */
+    /** Appends to every script with which CREATE EXTENSION or an update can end. */
     private static void addToScripts(Path directory, String name, String ending, String statements) throws IOException {
         try (DirectoryStream<Path> scripts = Files.newDirectoryStream(directory, name + "--*.sql")) {
             for (Path script : scripts) {
@@ -191,7 +191,7 @@ final class OwnerExtensions {
         }
     }
 
-    /** At once, and not through a hard link: others may have the same file. */
+    /** Replaces the file atomically, and not in place, because it may be a hard link that other directories share. */
     private static void replace(Path file, String text) throws IOException {
         Path aside = Files.createTempFile(file.getParent(), "." + file.getFileName(), "");
         try {

@@ -2,7 +2,7 @@ package io.spg99.compute.server;
 
 import io.spg99.compute.sql.LoginReader;
 
-/** What the library spg99_owner in a server and the agent have to tell each other, beside the server's own settings. */
+/** The settings and log lines through which the agent and the library spg99_owner talk to each other. */
 final class OwnerLibrary {
 
     static final String NAME = "spg99_owner";

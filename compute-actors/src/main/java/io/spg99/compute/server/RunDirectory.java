@@ -47,7 +47,7 @@ public final class RunDirectory {
     /** As long as the path of any generation of a database whose ID is a UUID. */
     private static final String LONGEST_GENERATION = new UUID(0, 0) + "/" + Integer.MAX_VALUE;
 
-    /** In postmaster.pid. */
+    /** The number of lines before the port in postmaster.pid. */
     private static final int LINES_BEFORE_PORT = 3;
 
     private final Path root;

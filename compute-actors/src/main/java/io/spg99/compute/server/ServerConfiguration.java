@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The configuration files of a server, written whole: nothing is inherited from an image or an earlier run. What differs from
- * one generation to the next is who may connect; its port and its directories are settings it is started with.
+ * Writes the configuration files of a server completely, so nothing is inherited from an image or an earlier run. Who
+ * may connect differs between generations. The port and the directories are given as parameters at the start.
  *
  * @param libraries returns those for the key of a base image
  */
@@ -252,7 +252,10 @@ record ServerConfiguration(
                         database);
     }
 
-    /** Who may be whom, within what the lines above let in: our own system user, and the Gateway, every role. */
+    /**
+     * Returns the maps of {@code pg_ident.conf}. The platform's system user and the Gateway may become any role that
+     * {@code pg_hba.conf} admits.
+     */
     private static String ident() throws IOException {
         return """
                 local %s all
@@ -265,7 +268,7 @@ record ServerConfiguration(
                         Quoting.identifier(TlsIdentity.GATEWAY));
     }
 
-    /** A path in a setting that is a list: such a one is split at commas outside of quotes. */
+    /** Quotes a path for a list setting, which PostgreSQL splits at commas outside of quotes. */
     static String listItem(Path path) {
         return Quoting.identifier(path.toString());
     }

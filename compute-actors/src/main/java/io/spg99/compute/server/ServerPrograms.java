@@ -31,7 +31,7 @@ final class ServerPrograms {
         this.images = images;
         this.extensions = extensions;
         DatabaseCtype.installLibrary(standard);
-        // OwnerExtensions refuses those that are left in the list and are not there.
+        // OwnerExtensions refuses a name that stays in the list if the build lacks that extension.
         this.statistics = OwnerExtensions.allow(
                 standard,
                 extensions.stream()

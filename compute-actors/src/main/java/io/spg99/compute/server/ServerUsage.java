@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a server's processes use, from Linux's {@code /proc}.
+ * The resources that a server's processes use, from Linux's {@code /proc}.
  *
- * @param cpu    processor time since the server started, of those that have ended too
- * @param memory bytes of their own, now: what they share with others, {@code shared_buffers} for instance, is not counted
+ * @param cpu the CPU time since the server's start, including that of processes that have ended
+ * @param memory their current private memory in bytes; shared memory such as {@code shared_buffers} is not counted
  */
 public record ServerUsage(Duration cpu, long memory) {
 
-    /** Of user space: the kernel counts in these whatever it works with itself. */
+    /** The kernel reports times to user space in these ticks, whatever its own tick rate is. */
     private static final int TICKS_PER_SECOND = 100;
 
     /** Fields of {@code /proc/<pid>/stat}, counted from what follows the process's name. */
@@ -39,7 +39,7 @@ public record ServerUsage(Duration cpu, long memory) {
 
     private static final long USUAL_PAGE = 4096;
 
-    /** Key of the page size in what the kernel tells each program about itself: pairs of words. */
+    /** The key of the page size in the auxiliary vector, which consists of pairs of words. */
     private static final long AT_PAGESZ = 6;
 
     static long pageSize(Path auxiliary) {
@@ -55,16 +55,16 @@ public record ServerUsage(Duration cpu, long memory) {
                 }
             }
         } catch (IOException e) {
-            return USUAL_PAGE; // no such file: then there are none of the others either
+            return USUAL_PAGE; // without /proc, the other files are missing too
         }
         return USUAL_PAGE;
     }
 
     /**
-     * Of a process, its children, and the children that have ended: what a postmaster and its server have used. Empty if the
-     * process is gone, or there is no {@code /proc}.
+     * Returns the usage of a postmaster, its children, and the children that have ended. It is empty if the process is
+     * gone, or if there is no {@code /proc}.
      *
-     * @param before what it had used when it was last asked for: without processor time since then nothing else is another
+     * @param before the previous result, which is returned again if no CPU time was used since
      */
     public static Optional<ServerUsage> ofTree(long pid, Optional<ServerUsage> before) {
         Path proc = Path.of("/proc", Long.toString(pid));
@@ -115,7 +115,7 @@ public record ServerUsage(Duration cpu, long memory) {
         try {
             return figure.get();
         } catch (IOException e) {
-            return 0; // it has ended meanwhile: the next time its processor time is in its parent's
+            return 0; // the process has ended, so its parent has its CPU time in the next sample
         }
     }
 
@@ -124,7 +124,9 @@ public record ServerUsage(Duration cpu, long memory) {
         return Long.parseLong(fields[RESIDENT]) - Long.parseLong(fields[SHARED]);
     }
 
-    /** @param last the last of the times that count: own user and system time, then those of ended children */
+    /**
+     * @param last the last field to add; the process's user and system time come first, then those of ended children
+     */
     private static long ticks(Path proc, int last) throws IOException {
         String[] fields = stat(proc);
         long ticks = 0;

@@ -28,15 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A PostgreSQL server that waits, with its configuration read and its memory made, for a generation to take it: that part of
- * a start needs nothing of a database. For each major version in use, one is kept ready for the image that was used
- * last. It costs a process with its shared memory.
+ * Keeps PostgreSQL servers waiting for a generation to take them. A spare server has read its configuration and
+ * allocated its memory, because that part of a start needs nothing of a database. For each major version in use, one is
+ * kept ready for the image that was used last. It costs a process with its shared memory.
  */
 final class SpareServers implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SpareServers.class);
 
-    /** A new one is made when the start that used the last one is likely over. */
+    /** The next spare server starts after this delay, when the start that took the last one is probably over. */
     private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
 
     /** A server needs about 10 ms from its launch until it is held. */
@@ -71,9 +71,9 @@ final class SpareServers implements AutoCloseable {
             1, task -> Thread.ofPlatform().name("spare-servers").daemon().unstarted(task));
 
     /**
-     * @param directory for its data directories, in the file system of the generations'; made when needed; others may have
-     *                  servers there, too
-     * @param charge    reserves the memory of one more server, for each major version after the first
+     * @param directory the parent of the spares' data directories, on the same file system as those of the generations.
+     *     It is created when needed, and may have other servers too
+     * @param charge reserves the memory of one more server, for each major version after the first
      */
     SpareServers(Path directory, Maker maker, Remover remover, Runnable charge) {
         this.charge = charge;

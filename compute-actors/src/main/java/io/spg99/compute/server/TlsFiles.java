@@ -52,7 +52,7 @@ final class TlsFiles implements AutoCloseable {
     /** It is true if the last check failed, so that a lasting failure is logged once. */
     private boolean failing;
 
-    /** Copies to {@code directory} what is not there already. */
+    /** Copies the identity's files to {@code directory}, unless they are there already. */
     TlsFiles(TlsIdentity identity, Path directory, OsUser user) throws IOException {
         this.identity = identity;
         this.directory = directory;

@@ -28,10 +28,10 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, 
     }
 
     /**
-     * @param icuLocale the text of a {@link io.spg99.storage.agent.ServerLocale}
-     * @param managed   whether SQL may drop it, rename it and end its sessions
-     * @param bytes     what its present state takes in object storage
-     * @param owner     the role that owns it, unless that is the tenant's user or unknown
+     * @param icuLocale the text of a {@code ServerLocale}
+     * @param managed whether SQL may drop it, rename it and end its sessions
+     * @param bytes what its present state takes in object storage
+     * @param owner the role that owns it, unless that is the tenant's user or unknown
      */
     public record Sibling(
             String id,

@@ -3,7 +3,7 @@ package io.spg99.compute.slot;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a session asks of the agent with a line in the server's log. A request too many does no harm. */
+/** The work that a session asks of the agent with a line in the server's log. A superfluous request does no harm. */
 public enum SlotRequest {
     STORE("slots have changed"),
     FETCH_WAL("a slot needs older WAL");

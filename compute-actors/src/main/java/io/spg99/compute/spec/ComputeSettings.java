@@ -7,21 +7,21 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How a node runs its generations.
+ * The settings with which a node runs its generations.
  *
- * @param listenHost        address PostgreSQL binds to
- * @param publicHost        at which Gateways and Safekeepers reach it
- * @param spareProfile      size of the server that waits for the next start; others begin cold
- * @param mostConnections   max_connections of the largest profile
- * @param startsAtOnce      generations that start at one time; others wait in line
- * @param prepareDeadline   for getting the image and the WAL
- * @param startDeadline     from starting PostgreSQL to the end of its recovery; replaying a lot of WAL takes long
- * @param configureDeadline for the managed configuration; the first time it waits for two Safekeepers
- * @param stopDeadline      for an orderly stop, in which PostgreSQL waits for the Safekeepers; after that it is killed
- * @param extensions        that owners of databases may create, beside those that SPG99 knows to be harmless
- * @param ports             from which each server gets one
- * @param limitsMemory      whether a statement fails that would take its server beyond the profile's memory
- * @param libraries         those that databases may preload
+ * @param listenHost the address that PostgreSQL binds to
+ * @param publicHost the address at which Gateways and Safekeepers reach it
+ * @param spareProfile the profile of the spare server; other profiles start without one
+ * @param mostConnections max_connections of the largest profile
+ * @param startsAtOnce how many generations may start at once; the others wait in a queue
+ * @param prepareDeadline the limit for getting the image and the WAL
+ * @param startDeadline the limit from PostgreSQL's launch to the end of its recovery, which is long with much WAL
+ * @param configureDeadline the limit for the managed configuration, which waits for two Safekeepers the first time
+ * @param stopDeadline the limit for a clean stop, in which PostgreSQL waits for the Safekeepers; then it is killed
+ * @param extensions those that owners may create in addition to the ones that SPG99 knows to be harmless
+ * @param ports the range from which each server gets its port
+ * @param limitsMemory whether a statement fails that would take its server beyond the profile's memory
+ * @param libraries those that databases may preload
  */
 public record ComputeSettings(
         String listenHost,
@@ -65,7 +65,7 @@ public record ComputeSettings(
                 List.of());
     }
 
-    /** A start waits for disks now and then: one more than there are processors keeps those at work. */
+    /** A start sometimes waits for the disk, so one start more than there are CPUs keeps all CPUs busy. */
     public static int startsFor(int processors) {
         return processors + 1;
     }
@@ -78,7 +78,7 @@ public record ComputeSettings(
                 .orElseThrow();
     }
 
-    /** With the profiles of this configuration. */
+    /** Returns these settings with the profiles of this configuration. */
     public ComputeSettings withProfiles(Config root) {
         return with(mostConnections(root), startsAtOnce, extensions, ports, limitsMemory, libraries);
     }

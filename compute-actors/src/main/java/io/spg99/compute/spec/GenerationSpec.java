@@ -14,26 +14,26 @@ import java.util.regex.Pattern;
 /**
  * What a compute needs to prepare one generation; {@link Recovery} is the rest.
  *
- * @param databaseId   for logs and directory names
+ * @param databaseId for logs and directory names
  * @param databaseName the user database's name
- * @param roleName     the tenant's {@code pg_user}; owns the database, is no superuser
- * @param image        key of the base image, as given by {@link io.spg99.compute.image.BaseImages}
- * @param generation   number of the new generation: the TLI PostgreSQL must come up on
- * @param configured   version of the managed configuration that is part of this history; 0 for none
- * @param profile      its size, fixed for its life
- * @param writer       of a candidate: the running generation whose WAL it follows until it is told to take over
- * @param failures     the database's failed starts since it was last ready; for a candidate, the failed candidates of
- *                     this writer
- * @param wantedSince  when its first client began to wait, if that is known; a tenant's generations start in this order
- * @param previous     no generation between this number and {@code generation} has written; a lower value than 1 means
- *                     that this is not known
- * @param tenant       the name of the database's tenant, because tenants take turns
- * @param logical      whether the server has logical replication
- * @param limits       the limits with which the server starts
- * @param locale       the text of a {@link io.spg99.storage.agent.ServerLocale}
- * @param libraries    the sorted names of the database's {@code preload_libraries}
- * @param standby      whether the candidate is the database's standby, which follows for as long as the writer runs
- * @param isolated     whether the database's {@code outgoing_connections} is off
+ * @param roleName the tenant's {@code pg_user}; owns the database, is no superuser
+ * @param image key of the base image, as given by {@code BaseImages}
+ * @param generation number of the new generation: the TLI PostgreSQL must come up on
+ * @param configured version of the managed configuration that is part of this history; 0 for none
+ * @param profile its size, fixed for its life
+ * @param writer for a candidate, the running generation whose WAL it follows until it is told to take over
+ * @param failures the database's failed starts since it was last ready; for a candidate, the failed candidates of this
+ *     writer
+ * @param wantedSince when its first client began to wait, if that is known; a tenant's generations start in this order
+ * @param previous no generation between this number and {@code generation} has written; a lower value than 1 means that
+ *     this is not known
+ * @param tenant the name of the database's tenant, because tenants take turns
+ * @param logical whether the server has logical replication
+ * @param limits the limits with which the server starts
+ * @param locale the text of a {@code ServerLocale}
+ * @param libraries the sorted names of the database's {@code preload_libraries}
+ * @param standby whether the candidate is the database's standby, which follows for as long as the writer runs
+ * @param isolated whether the database's {@code outgoing_connections} is off
  */
 public record GenerationSpec(
         String databaseId,
@@ -156,7 +156,7 @@ public record GenerationSpec(
         return configured > 0 && configured % ISOLATED_VERSIONS < version;
     }
 
-    /** A candidate. */
+    /** Returns true for a candidate. */
     public boolean prepareOnly() {
         return writer.isPresent();
     }

@@ -6,19 +6,20 @@ import io.spg99.compute.capacity.MemoryNeed;
 import java.time.Duration;
 
 /**
- * How big a compute is.
+ * The size of a PostgreSQL server.
  *
- * @param name              as users see it
- * @param cpus              processors it may use on average
- * @param memoryMb          memory of all its processes, in MB
- * @param sharedBuffersMb   PostgreSQL's shared_buffers, in MB
- * @param workMemMb         work_mem, in MB
- * @param maxConnections    max_connections
- * @param serverConnections of all Gateways together; what is left of {@code maxConnections} is the agent's and the Safekeepers'
- * @param maxWalSizeMb      max_wal_size, in MB: how much WAL between two checkpoints
+ * @param name as users see it
+ * @param cpus processors it may use on average
+ * @param memoryMb memory of all its processes, in MB
+ * @param sharedBuffersMb PostgreSQL's shared_buffers, in MB
+ * @param workMemMb work_mem, in MB
+ * @param maxConnections max_connections
+ * @param serverConnections the limit of all Gateways together; the rest of {@code maxConnections} is for the agent and
+ *     the Safekeepers
+ * @param maxWalSizeMb max_wal_size, in MB: how much WAL between two checkpoints
  * @param checkpointTimeout checkpoint_timeout
- * @param cacheLimitMb      local disk for the read-through cache, in MB
- * @param tempFileLimitMb   temp_file_limit, in MB; 0 for no limit
+ * @param cacheLimitMb local disk for the read-through cache, in MB
+ * @param tempFileLimitMb temp_file_limit, in MB; 0 for no limit
  */
 public record ServerProfile(
         String name,
@@ -33,7 +34,7 @@ public record ServerProfile(
         int cacheLimitMb,
         int tempFileLimitMb) {
 
-    /** The smallest, with the settings that the program comes with. */
+    /** The smallest profile, with its default settings. */
     public static final ServerProfile L1 = named("L1", ConfigFactory.defaultReference());
 
     public ServerProfile {

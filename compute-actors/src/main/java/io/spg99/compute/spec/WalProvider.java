@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Port: brings the WAL a generation starts from, and that of a running writer. */
+/** Port: fetches the WAL from which a generation starts, and streams that of a running writer. */
 public interface WalProvider {
 
     /**
@@ -30,13 +30,16 @@ public interface WalProvider {
         return Optional.empty();
     }
 
-    /** WAL that comes in, on threads of its own. For any thread. */
+    /** A stream of WAL that runs on its own threads. Any thread may call its methods. */
     interface Following {
 
-        /** Up to here it is in {@code pg_wal}. */
+        /** Returns the end of the WAL that is in {@code pg_wal}. */
         Lsn received();
 
-        /** Why nothing comes in any more, and never will: it cannot be written. Empty as long as it can. */
+        /**
+         * Returns why the stream has ended for good, because its WAL cannot be written. It is empty while the stream
+         * works.
+         */
         Optional<String> failure();
 
         /** Says how far the quorum has the WAL now, and which Safekeepers serve it. Does not block. */
@@ -45,15 +48,19 @@ public interface WalProvider {
         /** Runs {@code listener} on the stream's thread whenever {@link #received} has grown. */
         default void onReceived(Runnable listener) {}
 
-        /** Ends it; nothing is written any more when this returns. Blocks for some milliseconds. May be called again. */
+        /**
+         * Ends the stream. Nothing is written after this returns. Blocks for some milliseconds, and may be called
+         * again.
+         */
         Lsn stop();
     }
 
     /**
-     * Goes on from {@code recovery.end()} with whatever the writer of {@code recovery.parent()} adds and the quorum has, into the
-     * segment files of {@code pgWal}, until told to stop; what the Safekeepers do not serve for a while is asked for again.
+     * Streams the WAL after {@code recovery.end()} into the segment files of {@code pgWal}, until it is stopped. That
+     * is the WAL of generation {@code recovery.parent()} that the quorum has. A request that the Safekeepers do not
+     * serve is repeated.
      *
-     * @throws UnsupportedOperationException if there is nobody to follow
+     * @throws UnsupportedOperationException if there is no writer to follow
      */
     default Following follow(GenerationSpec spec, Recovery recovery, Path pgWal) {
         throw new UnsupportedOperationException("this WAL cannot be followed");

@@ -16,12 +16,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Settings that an owner has given to his database, or to himself, and with which nobody gets in to take them back: limits that end
- * any session at once (a number that was meant as seconds is one of milliseconds), and libraries that are not there.
+ * Finds the settings of a database or its owner that lock everybody out, so that nobody could log in to reset them.
+ * These are timeouts that end any session at once, as when seconds were meant and milliseconds apply, and libraries
+ * that do not exist.
  */
 final class LockoutSettings {
 
-    /** No session that a human has begun is over sooner. */
+    /** No session that a person starts is over within a shorter time. */
     private static final Duration SHORTEST = Duration.ofMillis(100);
 
     private static final Set<String> TIMEOUTS = Set.of(
@@ -31,7 +32,7 @@ final class LockoutSettings {
             "idle_in_transaction_session_timeout",
             "tcp_user_timeout");
 
-    /** There is no directory of libraries that anybody may load. */
+    /** Any value of this setting fails, because the server has no directory of libraries that every role may load. */
     private static final String LIBRARIES = "local_preload_libraries";
 
     private static final Pattern TIME = Pattern.compile("([0-9]{1,12}(?:\\.[0-9]{0,12})?)\\s*(us|ms|s|min|h|d|)");
@@ -57,7 +58,7 @@ final class LockoutSettings {
 
     private LockoutSettings() {}
 
-    /** Statements that take back what is found. */
+    /** Returns the statements that reset such settings. */
     static List<String> resets(Connection connection, String databaseName, String roleName) throws SQLException {
         List<String> resets = new ArrayList<>();
         try (PreparedStatement query = connection.prepareStatement(READ)) {

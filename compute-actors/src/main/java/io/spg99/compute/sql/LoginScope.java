@@ -14,7 +14,7 @@ public record LoginScope(List<String> roles, String after, Optional<String> thro
 
     public static final LoginScope ALL = range("", Optional.empty());
 
-    /** An empty range. */
+    /** The scope of no role. */
     public static final LoginScope NONE = named(List.of());
 
     public LoginScope {

@@ -64,7 +64,7 @@ final class UnloggedTables {
         return !ImageKeys.predatesDurableUnloggedTables(spec.image()) || convertOnce(agent, spec, socket, WAIT);
     }
 
-    /** Does the same for any base image, and waits this long. */
+    /** Converts them for any base image, and waits at most {@code wait}. */
     static boolean convertOnce(Connection agent, GenerationSpec spec, Path socket, Duration wait) throws SQLException {
         boolean marked = !AgentStatements.column(
                         agent, "SELECT nspname FROM pg_namespace WHERE nspname = '" + MARK + "'")

@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a session is doing now.
+ * The current activity of a session.
  *
- * @param id                   of this statement in this session: another one has another
- * @param process              of the server
- * @param user                 the role that logged in
- * @param application          as the client calls itself
- * @param state                PostgreSQL's word: {@code active}, {@code idle in transaction}
- * @param startedAt            when the statement began; of an idle session, the last one
+ * @param id identifies this statement of this session, and changes with the next one
+ * @param process the backend's process ID
+ * @param user the role that logged in
+ * @param application the client's {@code application_name}
+ * @param state PostgreSQL's word: {@code active}, {@code idle in transaction}
+ * @param startedAt when the statement began; for an idle session, when its last one began
  * @param transactionStartedAt when its transaction began
- * @param waitsFor             what PostgreSQL says that it waits for, like {@code Lock: transactionid}
- * @param text                 of the statement, without secrets
- * @param blockedBy            the processes that hold the lock that it waits for, or wait for it earlier; 0 stands for
- *                             a prepared transaction
+ * @param waitsFor what PostgreSQL says that it waits for, like {@code Lock: transactionid}
+ * @param text of the statement, without secrets
+ * @param blockedBy the processes that hold the lock that it waits for, or wait for it earlier; 0 stands for a prepared
+ *     transaction
  */
 public record RunningStatement(
         String id,

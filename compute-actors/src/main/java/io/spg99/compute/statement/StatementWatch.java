@@ -15,8 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the statements of one server's tenant. PostgreSQL's statistics grow as long as the server runs, and are gone with it: each look
- * tells what was added since the last one. Everything here blocks.
+ * Polls the statements of one server's tenant. PostgreSQL's statistics grow for as long as the server runs, and end
+ * with it. So each poll returns what was added since the last one. All methods block.
  */
 public final class StatementWatch {
 
@@ -61,7 +61,7 @@ public final class StatementWatch {
             + "SELECT CASE WHEN state = 'active' THEN pg_cancel_backend(pid) ELSE pg_terminate_backend(pid) END"
             + " FROM at_work WHERE " + ID + " = ?";
 
-    /** In the agent's own database: the view has the statements of all of them. */
+    /** The view is in the agent's own database, and has the statements of all databases. */
     private static final String VIEW = "public.pg_stat_statements";
 
     /** The server keeps at most 2,000 statements, which bounds the answer. */
@@ -74,15 +74,17 @@ public final class StatementWatch {
 
     private final String database;
 
-    /** What was counted at the last look, by id. As many as PostgreSQL keeps. */
+    /** The totals at the last poll, by ID. There are no more than PostgreSQL keeps. */
     private Map<Long, StatementFigures> known = Map.of();
 
-    /** @param database the tenant's */
+    /**
+     * @param database the name of the tenant's database
+     */
     public StatementWatch(String database) {
         this.database = database;
     }
 
-    /** Empty if it does nothing for the tenant any more. */
+    /** Returns the tenant's sessions that are not idle, or that block another one. */
     public List<RunningStatement> running(Connection connection) throws SQLException {
         List<RunningStatement> running = new ArrayList<>();
         try (PreparedStatement select = connection.prepareStatement(RUNNING)) {
@@ -106,7 +108,7 @@ public final class StatementWatch {
         return running;
     }
 
-    /** True if the statement was running. */
+    /** Returns true if the statement was running. */
     public boolean cancel(Connection connection, String id) throws SQLException {
         try (PreparedStatement cancel = connection.prepareStatement(CANCEL)) {
             cancel.setString(1, database);
@@ -118,9 +120,9 @@ public final class StatementWatch {
     }
 
     /**
-     * What was executed since the last time.
+     * Returns the statistics since the last poll.
      *
-     * @param connection to the agent's own database, which is given the view if it has none yet
+     * @param connection to the agent's own database, in which the view is created if it is missing
      */
     public synchronized List<StatementFigures> executed(Connection connection) throws SQLException {
         Map<Long, StatementFigures> now = new HashMap<>();
@@ -158,7 +160,10 @@ public final class StatementWatch {
         }
     }
 
-    /** The owner can make PostgreSQL forget, and it does so by itself for want of room: then the count begins anew. */
+    /**
+     * The owner can reset the statistics, and PostgreSQL evicts entries when it lacks room. The count then begins
+     * again.
+     */
     static StatementFigures since(@Nullable StatementFigures before, StatementFigures all) {
         if (before == null || before.calls() > all.calls()) {
             return all;

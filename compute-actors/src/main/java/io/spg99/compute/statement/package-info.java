@@ -1,4 +1,4 @@
-/** Which statements run in a server, and what they take. */
+/** Reads which statements run in a server, and their execution statistics. */
 @NullMarked
 package io.spg99.compute.statement;
 

@@ -41,7 +41,10 @@ public final class BrowserSignIn {
 
     private static final int LONGEST_CODE = 8192;
 
-    /** Most grants of a provider have the same few claims, so these are usually all reasons. */
+    /**
+     * A refusal names at most this many reasons. That is usually all, because most grants of a provider have the same
+     * few claims.
+     */
     private static final int MOST_REASONS = 6;
 
     /** What the cookie holds while the person is at the provider. */
@@ -129,7 +132,7 @@ public final class BrowserSignIn {
         if (grants.size() == 1) {
             return signIns.forBrowser(identity.person(), grants.getFirst()).thenCompose(key -> session(request, key));
         }
-        // The Console selects the first grant, and one for branches works only on the command line.
+        // The Console selects the first grant, and a grant for branches works only on the command line.
         List<Map<String, Object>> choice = grants.stream()
                 .sorted(Comparator.comparing(grant -> grant.terms().scope() == KeyScope.BRANCHES))
                 .map(grant -> GrantRoutes.json(grant, false))
@@ -148,7 +151,10 @@ public final class BrowserSignIn {
                 .collect(Collectors.joining());
     }
 
-    /** Unlike a stored branch key, that of a sign-in gets a session, with which it can confirm a login. */
+    /**
+     * Begins a browser session. A sign-in's branch key gets one too, unlike a stored branch key, so that it can confirm
+     * a login.
+     */
     private CompletionStage<HttpResponse> session(ApiRequest request, ApiKey made) {
         return AuditedRequest.identify(request.http(), made)
                 .thenApply(key -> Responses.ok(KeyRoutes.json(key))

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks whether a key may use a route. {@link Targets} decides which tenants the key sees. */
+/** Checks whether a key may use a route. {@code DatabaseTargets} decides which tenants the key sees. */
 public final class KeyRights {
 
     private KeyRights() {}
@@ -51,7 +51,10 @@ public final class KeyRights {
         }
     }
 
-    /** The owner's SQL access is needed too, because a new key, a grant or a node would give that. */
+    /**
+     * Requires a lasting key. It needs the owner's SQL access too, because a new key, a grant or a node would give it
+     * that access.
+     */
     private static void requireLasting(ApiKey key) {
         if (!key.isLasting()) {
             throw ApiError.forbidden(
@@ -65,7 +68,7 @@ public final class KeyRights {
     /** Refuses a field that a branch key may not use, whatever its value is. */
     public static void checkFields(Route route, ApiRequest request) {
         JsonBody body = request.body();
-        // Null is also a use, because it would clear the allowed addresses.
+        // A null value also counts as a use, because it would clear the allowed addresses.
         request.caller()
                 .ifPresent(key -> route.body().orElse(List.of()).stream()
                         .filter(field -> body.has(field) || body.isNull(field))

@@ -32,7 +32,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
  * Creates, lists and revokes API keys. Only a key that may do everything in its account creates or revokes others, so
- * none gives more than it has. Only a global key creates a global one.
+ * no key gives more rights than it has. Only a global key creates a global one.
  */
 public record KeyRoutes(
         ApiKeyRows keys, BrowserLogins browsers, EventRows events, KeyFields fields, ApiSettings settings) {
@@ -100,7 +100,9 @@ public record KeyRoutes(
                 .thenApply(KeyRoutes::created);
     }
 
-    /** @param endsBeforePasswords whether the key expires, and would otherwise see stored passwords, which do not */
+    /**
+     * @param endsBeforePasswords whether the key expires, and would otherwise see stored passwords, which never expire
+     */
     private static Optional<ApiKey.Limits> limits(JsonBody body, boolean endsBeforePasswords) {
         Optional<Boolean> lasting = body.bool(LASTING);
         Optional<SqlAccess> sql = KeyFields.sqlAccess(body);

@@ -34,7 +34,10 @@ final class SignInRate {
     private final AddressRanges proxies;
     private final InstantSource steady;
 
-    /** When each client has all its requests back. A full Caffeine cache would soon forget a new client. */
+    /**
+     * The time at which each client has all its requests back. It is no Caffeine cache, because a full one would soon
+     * forget a new client.
+     */
     private final Map<String, Instant> refilledAt = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Instant> eldest) {

@@ -25,7 +25,7 @@ final class AuditFields {
             plan postgres_build postgres_version profile provider purge roles safekeeper_group schema scope status step
             table""".split("\\s+")));
 
-    /** An entry has places of its own for these. */
+    /** An entry has its own fields for these values. */
     private static final Set<String> ELSEWHERE = Set.of("name", "tenant");
 
     private static final Pattern INNER_NAME = Pattern.compile("[a-z_]{1,30}");
@@ -33,7 +33,7 @@ final class AuditFields {
     /** An API key or a URL's password that someone has pasted into a name. */
     private static final Pattern SECRET = Pattern.compile("spg99_[\\w-]{43}|(?<=://)\\S*(?=@)");
 
-    /** PostgreSQL cannot store some of these, and a terminal would obey others. */
+    /** PostgreSQL cannot store some of these characters, and a terminal would execute others. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
 
     private static final int LONGEST = 500;
@@ -69,14 +69,15 @@ final class AuditFields {
         return new Field(name, Optional.of(clean(text)));
     }
 
-    /** A required script has the same name, and can have secrets. */
+    /** A required script is also in a field named {@code sql}, and can contain secrets. */
     private static boolean isSqlAccess(String name, JsonNode value) {
         return name.equals("sql") && SqlAccess.parse(value.asText()).isPresent();
     }
 
     /** Makes a user's text fit for an entry. */
     static String clean(String text) {
-        // Cutting it first would leave a secret at the end unrecognized, but a very long text is slow to search.
+        // The text is cut only after the masking, which would miss a secret that is cut off. But a very long text is
+        // shortened first, because it is slow to search.
         String masked = SECRET.matcher(text.substring(0, Math.min(text.length(), 4 * LONGEST)))
                 .replaceAll("***");
         String cut = masked.length() > LONGEST ? masked.substring(0, LONGEST) + "…" : masked;

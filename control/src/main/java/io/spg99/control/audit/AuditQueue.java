@@ -28,13 +28,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditQueue {
 
-    /** About 10 MB of typical entries while the catalog is unavailable. */
+    /** The queue holds about 10 MB of typical entries while the catalog is unavailable. */
     static final int CAPACITY = 10_000;
 
     /** Anonymous requests are not queued beyond this length, so that they leave room for the others. */
     static final int CAPACITY_FOR_ANONYMOUS = 1000;
 
-    /** The different refusals in a minute that keep their details: of all anonymous callers, and of each key. */
+    /**
+     * This many different refusals per minute keep their details. The limit applies to each key, and to all anonymous
+     * callers together.
+     */
     static final int DETAILED_REFUSALS = 30;
 
     private static final int BATCH = 200;

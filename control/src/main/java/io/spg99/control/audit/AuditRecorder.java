@@ -62,8 +62,8 @@ public final class AuditRecorder {
     }
 
     /**
-     * {@code /sql} is left out because it takes a database's password: it is a client connection by other means. The
-     * beginning of a sign-in changes nothing.
+     * {@code /sql} is left out because it takes a database's password: such a request is like any client connection.
+     * The beginning of a sign-in changes nothing.
      */
     static boolean isRecorded(Route route) {
         return route.method().equals(HttpMethods.GET)

@@ -143,7 +143,7 @@ public final class AuditedRequest implements AuditTrail {
         names = new Names(Optional.of(tenantId), Optional.of(tenant), database, Optional.empty());
     }
 
-    /** The addresses change first, and are listed last. */
+    /** Notes changed settings. The addresses change first, but are listed last. */
     @Override
     public synchronized void changed(List<Operation.Change> settings) {
         changes = Stream.concat(settings.stream(), changes.stream()).toList();
@@ -185,7 +185,8 @@ public final class AuditedRequest implements AuditTrail {
         boolean failed = scriptError.isPresent()
                 || sqlState.isPresent()
                 || status >= StatusCodes.INTERNAL_SERVER_ERROR.intValue();
-        // A join token or a node's secret is no key, but only they can create something without one.
+        // A join token or a node's secret is no key. But only they can create something without a key, so such a caller
+        // is not anonymous.
         boolean anonymous = caller.isEmpty() && !created;
         boolean namesAreValid =
                 !anonymous && (accepted || failed || response.status().equals(StatusCodes.CONFLICT));

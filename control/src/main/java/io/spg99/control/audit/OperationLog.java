@@ -17,7 +17,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes among the events who asked for what, once it was accepted. Nobody waits for it. */
+/** Writes an event for each accepted request, which says who asked for what. No request waits for that write. */
 public record OperationLog(EventRows events, OperationIds names) {
 
     private static final Logger LOG = LoggerFactory.getLogger(OperationLog.class);

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * The measurements that {@code GET /v2/cluster} shows. Each lag is the largest among the awake databases.
  *
  * @param nodes the members that send reports, by name
- * @param backupCopyAgeSeconds since the last good pass of {@code spg99 backup copy} began; null if there was none,
- *     or if its age is unknown
- * @param room  null if no compute node reports its size
- * @param encrypted whether object storage is; null while no node has opened it
+ * @param backupCopyAgeSeconds the time since the last good pass of {@code spg99 backup copy} began; null if there was
+ *     none, or if its age is unknown
+ * @param room null if no compute node reports its size
+ * @param encrypted whether object storage is encrypted; null while no node has opened it
  */
 public record ClusterFigures(
         List<NodeFigures> nodes,

@@ -23,7 +23,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /** Asks all Gateways of the cluster about their clients. */
 public record ClusterGateways(ActorSystem<?> system, ClusterNodes nodes) implements DatabaseClients {
 
-    /** So many clients fit into one message between nodes. */
+    /** This many clients fit into one message between nodes. */
     private static final int PAGE = 200;
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);

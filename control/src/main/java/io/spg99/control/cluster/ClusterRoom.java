@@ -78,7 +78,7 @@ public record ClusterRoom(
                 missing));
     }
 
-    /** Such a node is still starting. */
+    /** Returns true for a compute node that reports no size, because it is still starting. */
     private static boolean isUnmeasured(ClusterNode node) {
         return node.room() == null
                 && node.roles().contains("compute")

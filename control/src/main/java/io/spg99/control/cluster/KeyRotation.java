@@ -51,7 +51,7 @@ public interface KeyRotation {
     /** @param reason a sentence that begins with the node's name */
     record Wait(String node, String reason) {}
 
-    /** Its message goes to the user. */
+    /** A refusal, whose message goes to the user. */
     final class Refused extends RuntimeException {
         public Refused(String message) {
             super(message);

@@ -32,12 +32,12 @@ public interface NodeAdmission {
         return Optional.empty();
     }
 
-    /** @return fails with {@link UnusableRequest} if a signing request is missing, too much or damaged */
+    /** @return fails with {@link UnusableRequest} if a signing request is missing, superfluous or damaged */
     CompletionStage<Papers> admit(Applicant applicant);
 
     /**
-     * @param hosts    at which others reach it
-     * @param requests PKCS#10 in PEM, by the name of the identity that it is for
+     * @param hosts the names at which others reach the node
+     * @param requests PKCS#10 in PEM, by the name of the identity
      */
     record Applicant(Set<String> roles, List<String> hosts, Map<String, String> requests) {
         public Applicant {
@@ -50,10 +50,10 @@ public interface NodeAdmission {
     /**
      * All that a node needs to take part.
      *
-     * @param certificates   in PEM, by name as in the request
-     * @param systemTimeline of the system database
-     * @param control        for nodes with role control alone
-     * @param recovery       how often the platform was recovered from its bucket
+     * @param certificates in PEM, by name as in the request
+     * @param systemTimeline the timeline of the system database
+     * @param control present only for a node with the role control
+     * @param recovery how often the platform was recovered from its bucket
      */
     record Papers(
             String caCertificate,
@@ -75,7 +75,7 @@ public interface NodeAdmission {
         }
     }
 
-    /** Its message goes to the user. */
+    /** Says that a signing request cannot be used. The message goes to the user. */
     final class UnusableRequest extends RuntimeException {
         public UnusableRequest(String message) {
             super(message);

@@ -46,7 +46,7 @@ public interface UnknownTimelines {
         }
     }
 
-    /** Its message goes to the user. */
+    /** A refusal, whose message goes to the user. */
     final class Refused extends RuntimeException {
 
         public enum Kind {

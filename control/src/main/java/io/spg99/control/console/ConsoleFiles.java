@@ -36,15 +36,18 @@ public final class ConsoleFiles {
             "css", "text/css; charset=UTF-8",
             "svg", "image/svg+xml");
 
-    /** No part begins with a dot, so a path cannot lead out. A file has an ending, so a path cannot name a folder. */
+    /**
+     * No part begins with a dot, so a path cannot leave the directory. A file has an extension, so a path cannot name a
+     * folder.
+     */
     private static final Pattern FILE = Pattern.compile("(?:[a-z0-9][a-z0-9-]*/){0,2}[a-z0-9][A-Za-z0-9_.-]*\\.[a-z]+");
 
     private static final Pattern IMPORT_MAP =
             Pattern.compile("<script type=\"importmap\">(.*?)</script>", Pattern.DOTALL);
 
     /**
-     * @param tag    changes with the content
-     * @param policy of a page; empty for what is no page
+     * @param tag changes with the content
+     * @param policy the Content Security Policy of a page; empty for other files
      */
     public record Content(String type, ByteString bytes, ByteString gzipped, String tag, Optional<String> policy) {}
 

@@ -32,7 +32,7 @@ public record ScheduledJobRoutes(PathTargets targets, JobRows jobs, OwnerJobs se
 
     private static final int DEFAULT_JOBS = 100;
 
-    /** This is longer than the agent waits, so it has usually reported the lock by then. */
+    /** This limit is longer than the agent's, so the agent has usually reported the lock by then. */
     private static final String LIMIT_LOCK_WAITS = "SET lock_timeout = '5s'";
 
     private interface Reading {
@@ -112,7 +112,7 @@ public record ScheduledJobRoutes(PathTargets targets, JobRows jobs, OwnerJobs se
                         .exceptionallyCompose(failure -> explain(found, failure)));
     }
 
-    /** What keeps the jobs from starting often keeps them from being read too, so the error names it. */
+    /** The obstacle that keeps the jobs from starting often keeps them from being read too, so the error names it. */
     private CompletionStage<HttpResponse> explain(FoundDatabase database, Throwable failure) {
         ApiError error = OwnerJobs.error(failure);
         boolean enabled = JobSetting.isOn(database.row().shown().more());

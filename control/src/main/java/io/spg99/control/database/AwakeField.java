@@ -67,7 +67,10 @@ public record AwakeField(SubscriberRows subscribers, ClusterGateways gateways) {
         return entries;
     }
 
-    /** What clients hold comes first. A holder's recent statements are listed too only if they repeat. */
+    /**
+     * The things that clients hold are listed first. Such a client's recent statements are listed too only if they
+     * repeat.
+     */
     private static Stream<AwakeCause> merge(List<Causes> answers) {
         Map<List<?>, AwakeCause> distinct = new LinkedHashMap<>();
         answers.stream()

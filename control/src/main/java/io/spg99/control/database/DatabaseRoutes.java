@@ -240,7 +240,9 @@ public record DatabaseRoutes(
         return act(request, "restarting a database", new ChangeRequest.Restart(request.target()));
     }
 
-    /** It disturbs no client, so it also works with disabled lifecycle actions. The sleep has its own event. */
+    /**
+     * This request disturbs no client, so it also works with disabled lifecycle actions. The sleep has its own event.
+     */
     private CompletionStage<HttpResponse> sleepIfUnused(ApiRequest request) {
         ChangeRequest sleep = new ChangeRequest.SleepIfUnused(request.target());
         return answer(request, StatusCodes.ACCEPTED, operations.change(request.asCaller(), sleep))

@@ -7,7 +7,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The fields of an awake database that say what it takes of its machine. The list of all databases sorts by each. */
+/**
+ * The fields of an awake database that say how much of its machine it uses. The list of all databases sorts by each.
+ */
 enum LoadField {
     CPU_USED,
     WAL_BYTES_PER_SECOND,

@@ -78,7 +78,10 @@ public record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answe
         });
     }
 
-    /** The audit log has such a request, but the events must not show it as an upgrade. */
+    /**
+     * Answers a request that has changed nothing. The audit log records it, but the events must not show it as an
+     * upgrade.
+     */
     private static HttpResponse unchanged(UpgradeReport report) {
         ObjectNode json = ApiJson.MAPPER.valueToTree(report);
         if (report.fromVersion() == report.postgresVersion() && report.trial().isEmpty()) {

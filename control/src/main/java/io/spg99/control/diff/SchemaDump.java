@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /**
  * The SQL of each object in a dump, without what differs between two dumps of the same schema.
  *
- * @param major of the dumped server
+ * @param major the version of the dumped server
  */
 public record SchemaDump(SortedMap<Key, String> objects, PostgresMajor major) {
 
@@ -50,7 +50,7 @@ public record SchemaDump(SortedMap<Key, String> objects, PostgresMajor major) {
                 : sql;
     }
 
-    /** @param owner of the database; only other owners of objects are shown */
+    /** @param owner the database's owner; only other owners of objects are shown */
     static SchemaDump parse(String dump, String owner) {
         int footer = dump.lastIndexOf(FOOTER);
         int end = footer < 0 ? dump.length() : footer;

@@ -41,7 +41,7 @@ final class EventFeed {
     private long newest;
     private boolean polling;
 
-    /** Polls since the last reply to a client. */
+    /** The number of polls since the last reply to a client. */
     private int polls;
 
     /** Clients that have received all events wait for this. */
@@ -54,7 +54,9 @@ final class EventFeed {
         this.events = events;
     }
 
-    /** Returns some events after number {@code last} as soon as there are any, or none after a quiet while. */
+    /**
+     * Returns some events after number {@code last} as soon as there are any, or none after {@link #MOST_POLLS} polls.
+     */
     CompletionStage<List<Row>> after(long last) {
         synchronized (this) {
             if (!polling) {
@@ -111,7 +113,7 @@ final class EventFeed {
         });
     }
 
-    /** @return whether to go on */
+    /** Stores the polled events, and returns true if the polling continues. */
     private boolean took(List<Row> rows) {
         CompletableFuture<Void> over;
         synchronized (this) {

@@ -61,7 +61,8 @@ public final class EventStreams {
     /** @param events may have empty elements, which are not sent */
     public HttpResponse serve(ApiRequest request, Source<ByteString, NotUsed> events) {
         Optional<Session> session = session(request);
-        // Headers go with the first bytes: a client must not wait for the first event to know that it is heard.
+        // The headers are sent with the first bytes, and a client must not have to wait for the first event to get
+        // them.
         Source<ByteString, NotUsed> guarded = Source.single(COMMENT)
                 .concat(events.filter(bytes -> !bytes.isEmpty()))
                 .keepAlive(KEEP_ALIVE, () -> COMMENT)

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
-/** What operators see of the Safekeeper groups, and do to them. A refusal is a {@link CatalogConflict}. */
+/** Shows and changes the Safekeeper groups for operators. A refusal is a {@link CatalogConflict}. */
 public final class GroupAdministration {
 
     private final GroupRows rows;
@@ -80,7 +80,10 @@ public final class GroupAdministration {
         return rows.set(group.group(), GroupRows.State.ACTIVE);
     }
 
-    /** @param force also if the group's Safekeepers are reachable, as they are when empty ones have replaced them */
+    /**
+     * @param force whether to recover even if the group's Safekeepers are reachable, as they are when empty ones have
+     *     replaced them
+     */
     public CompletionStage<Done> recover(GroupView group, boolean force) {
         if (group.group().isFirst()) {
             throw new CatalogConflict(

@@ -37,6 +37,6 @@ public interface GroupWatch {
         return new Seen(0, Optional.empty(), 0, false);
     }
 
-    /** Names the groups whose Safekeepers health must miss even if they do not report. */
+    /** Names the groups whose Safekeepers health must report as missing, even if it has never heard of them. */
     default void expect(Set<SafekeeperGroup> groups) {}
 }

@@ -101,7 +101,10 @@ public record RestorePointRoutes(PathTargets targets, BranchSources sources, His
         });
     }
 
-    /** The outdated point of an earlier migration would leave the next one without a point that new branches wait for. */
+    /**
+     * Deletes the outdated point of an earlier migration. It would leave the next migration without a point that new
+     * branches wait for.
+     */
     private CompletionStage<List<RestorePointView>> makeRoom(DatabaseRow row, PointRequest.Create create) {
         CompletionStage<Boolean> outdated = create.name().equals(MigrationPoint.NAME)
                 ? new MigrationPoint(sources, row).isOutdated(create.from())

@@ -88,7 +88,7 @@ public record TimelineRoutes(
         return timelines(request).delete(id(request)).thenApply(gone -> Responses.ok(json(gone)));
     }
 
-    /** Such a timeline can have any tenant's data. */
+    /** Requires a global key, because such a timeline can have any tenant's data. */
     private UnknownTimelines timelines(ApiRequest request) {
         CallerRights.requireGlobal(
                 request.asCaller(),

@@ -27,7 +27,7 @@ public final class ApiPort {
 
     private static final int MOST_CONNECTIONS = 1024;
 
-    /** So many connections beyond the limit and its reserve are accepted, only to be refused. */
+    /** This many connections beyond the limit and its reserve are accepted, only to get a refusal. */
     private static final int MOST_REFUSED = 256;
 
     /** A provider's redirect carries a code, which can exceed Pekko's default of 2,048 characters. */

@@ -24,7 +24,7 @@ import org.apache.pekko.http.javadsl.model.RemoteAddress;
 /**
  * A request that has passed all general checks.
  *
- * @param caller empty where none is needed
+ * @param caller empty if the route needs no key
  */
 public record ApiRequest(
         HttpRequest http, Optional<ApiKey> caller, Map<String, String> path, Map<String, String> query, JsonBody body) {
@@ -85,7 +85,7 @@ public record ApiRequest(
         return http.getHeader(name).map(HttpHeader::value);
     }
 
-    /** Returns a part of the path that shall become the name of something. */
+    /** Returns a part of the path that will become a name. */
     public String name(String part) {
         String name = path(part);
         if (!ObjectName.isValid(name)) {
@@ -143,7 +143,7 @@ public record ApiRequest(
                 return number;
             }
         } catch (NumberFormatException e) {
-            // answered below
+            // The error is thrown below.
         }
         throw ApiError.parameter(name, "must be a number from " + min + " to " + max);
     }

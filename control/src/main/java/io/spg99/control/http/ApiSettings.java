@@ -17,16 +17,16 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 /**
  * How the API is served.
  *
- * @param host             address to bind
- * @param port             port to bind; 0 for any
- * @param lifecycleActions whether start, stop and their like are allowed by API
- * @param idleTimeout      of databases that are made without one; zero for never
- * @param requestTimeout   a request that takes longer is answered with 503
- * @param tls              empty: plain HTTP
- * @param nodeSecret       empty: no request can prove access to the node
+ * @param host address to bind
+ * @param port port to bind; 0 for any
+ * @param lifecycleActions whether the API allows actions such as start and stop
+ * @param idleTimeout the idle timeout of databases that are created without one; zero for never
+ * @param requestTimeout a request that takes longer is answered with 503
+ * @param tls empty for plain HTTP
+ * @param nodeSecret if empty, no request can prove access to the node
  * @param operatorCertificate whether clients get the operator's certificate instead of the generated one
- * @param defaults         the values that the operator has chosen for new databases, by the setting's name
- * @param localCa          the file of the CA's certificate, if only programs on this machine can connect
+ * @param defaults the values that the operator has chosen for new databases, by the setting's name
+ * @param localCa the file of the CA's certificate, if only programs on this machine can connect
  */
 public record ApiSettings(
         String host,

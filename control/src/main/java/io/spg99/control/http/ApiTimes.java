@@ -25,7 +25,10 @@ public final class ApiTimes {
                 .or(() -> Durations.parseWithUnit(Times.ago(text)).map(now::minus));
     }
 
-    /** Reads one end of a listed period. Usage is counted in days of UTC, so a day alone is one. */
+    /**
+     * Reads one end of a listed period. A date without a time means a day of UTC, because usage is counted in such
+     * days.
+     */
     static Optional<Instant> parsePeriodEnd(String text, Instant now) {
         return parsePast(DAY.matcher(text.strip()).matches() ? text.strip() + "Z" : text, now);
     }

@@ -18,8 +18,9 @@ import org.apache.pekko.http.javadsl.model.RemoteAddress;
 import org.apache.pekko.http.javadsl.model.headers.Connection;
 
 /**
- * Limits the API's open connections, with a reserve for those who hold little. A connection counts for whom its latest
- * request concerns. Pekko HTTP's own limit stops accepting, so its clients hang without an error.
+ * Limits the API's open connections, with a reserve for holders that have few. A connection counts for the holder that
+ * its latest request concerns. Pekko HTTP's own limit is not used, because it stops accepting, so that clients hang
+ * without an error.
  */
 final class ConnectionLimit {
     private static final Pattern OF_TENANT = Pattern.compile("/v2/tenants/([^/]+)(?:/dbs/([^/]+))?");
@@ -32,7 +33,7 @@ final class ConnectionLimit {
         this.open = new Shares(most);
     }
 
-    /** One connection, which has a place from its first request on. */
+    /** One connection, which counts against the limit from its first request on. */
     final class Client implements AutoCloseable {
         private final Shares.Place place = open.place(new Holder("", ""));
         private boolean admitted;

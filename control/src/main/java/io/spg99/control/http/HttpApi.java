@@ -21,8 +21,8 @@ import org.apache.pekko.stream.SystemMaterializer;
 import org.apache.pekko.stream.javadsl.Flow;
 
 /**
- * HTTP API v2: finds the {@link Route} of a request, checks what is the same for all of them (key, query, body), and turns
- * every failure into the API's form of an error.
+ * Serves the HTTP API v2. It finds the {@link Route} of a request, makes the checks that all routes share (key, query,
+ * body), and turns every failure into an error response.
  */
 public final class HttpApi {
 
@@ -147,7 +147,7 @@ public final class HttpApi {
 
     private CompletionStage<JsonBody> body(Route route, HttpRequest request) {
         Optional<List<String>> fields = route.body();
-        // Every body is read as JSON, whatever type it is sent as: curl -d says it sends a form.
+        // Every body is read as JSON, whatever its content type is, because curl -d declares a form.
         return RequestBodies.read(request, MAX_BODY_BYTES, materializer)
                 .thenApply(bytes -> JsonBody.parse(
                         fields.isPresent() && !(route.mayBeEmpty() && bytes.isEmpty())

@@ -41,7 +41,7 @@ public final class JsonBody {
         this.object = object;
     }
 
-    /** @throws ApiError if the text is not one JSON object with no other than the {@code known} fields */
+    /** @throws ApiError if the text is not one JSON object, or has a field that is not in {@code known} */
     public static JsonBody parse(byte[] utf8, List<String> known) {
         JsonNode root = read(utf8);
         if (!(root instanceof ObjectNode object)) {
@@ -122,7 +122,10 @@ public final class JsonBody {
         return node(field).map(JsonNode::asText).map(parsed(field, parser, rule));
     }
 
-    /** Like {@link #value}, for a parser that accepts the empty text, as which an array or an object would appear. */
+    /**
+     * Like {@link #value}, for a parser that accepts the empty text. {@link #value} would pass an array or an object as
+     * that text.
+     */
     public <T> Optional<T> scalar(String field, Function<String, Optional<T>> parser, String rule) {
         return node(field)
                 .map(node -> node.isValueNode() ? node.asText() : node.toString())

@@ -17,7 +17,7 @@ public record PathTargets(DatabaseTargets targets) {
         return targets.tenant(request.asCaller(), request.path("tenant"));
     }
 
-    /** Fails unless the key may get at the database's contents. */
+    /** Fails unless the key may read the database's contents. */
     public CompletionStage<FoundDatabase> database(ApiRequest request) {
         return database(request, request.target());
     }

@@ -23,7 +23,7 @@ public final class RequestBodies {
     /** A body has this much time to arrive. */
     private static final Duration BODY_TIMEOUT = Duration.ofSeconds(10);
 
-    /** A large body gets a second more for each so many bytes, so that it can arrive at 1 Mbit/s. */
+    /** A large body gets one more second for this many bytes, so that it can arrive at 1 Mbit/s. */
     private static final long BODY_BYTES_PER_SECOND = 128 * 1024;
 
     private RequestBodies() {}

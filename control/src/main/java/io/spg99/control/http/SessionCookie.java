@@ -92,7 +92,7 @@ public final class SessionCookie {
                 .orElseThrow(ApiError::otherSite);
     }
 
-    /** Browsers say where a request comes from; one that says nothing, or something else, is refused. */
+    /** Browsers say where a request comes from. A request that names no origin, or another one, is refused. */
     public static boolean isFromOwnPage(HttpRequest request) {
         Optional<String> site = request.getHeader("Sec-Fetch-Site").map(HttpHeader::value);
         if (site.isPresent()) {

@@ -16,7 +16,10 @@ public record SqlTimeouts(SqlSettings settings) {
     /** This time beyond the limit is enough to learn what became of a cancelled statement, and to store the answer. */
     private static final Duration LATER = Duration.ofSeconds(30);
 
-    /** A connection on which nothing moves for longer is closed, but not while its client waits for a long query. */
+    /**
+     * Returns how long a connection may be silent before it is closed. It must stay open while its client waits for a
+     * long query.
+     */
     static Duration longestSilence(ActorSystem<?> system) {
         return SqlSettings.from(system.settings().config()).timeLimit().plus(LATER.multipliedBy(2));
     }

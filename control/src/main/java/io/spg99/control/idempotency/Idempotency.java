@@ -18,7 +18,10 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** A POST or DELETE that comes again with the same {@code Idempotency-Key} is answered as the first one was, and does nothing. */
+/**
+ * Gives a repeated POST or DELETE with the same {@code Idempotency-Key} the first request's answer, and does not run it
+ * again.
+ */
 public record Idempotency(KeptAnswers answers) {
 
     public static final String HEADER = "Idempotency-Key";

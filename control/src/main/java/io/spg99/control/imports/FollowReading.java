@@ -1,6 +1,6 @@
 package io.spg99.control.imports;
 
-/** What one look at the subscription of an import has found. */
+/** The result of one check of an import's subscription. */
 sealed interface FollowReading {
 
     /**

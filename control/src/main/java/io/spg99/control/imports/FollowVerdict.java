@@ -13,7 +13,7 @@ record FollowVerdict(FollowReading last, int failures, long errors) {
 
     static final FollowVerdict NONE = new FollowVerdict(FollowReading.Other.UNKNOWN, 1, 0);
 
-    /** A change of size or a restart of the source takes fewer readings. */
+    /** A change of size or a restart of the source causes fewer failed readings than this. */
     private static final int FAILURES = 4;
 
     /** After the loss of a node, a database with a subscription wakes by itself within a minute. */

@@ -20,14 +20,16 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Looks at each import that follows its source every few seconds, and stores in its mark why no change arrives. It runs
- * on every control node, and they come to the same result.
+ * Checks every few seconds each import that follows its source, and stores in its mark why no change arrives. It runs
+ * on every control node, and all come to the same result.
  */
 public final class FollowWatch {
 
     private static final Duration INTERVAL = Duration.ofSeconds(4);
 
-    /** While nothing follows, it reads the catalog once a minute, or when this node has stored a new report. */
+    /**
+     * While no import follows its source, the catalog is read once a minute, or when this node has stored a new report.
+     */
     private static final int IDLE_TICKS = 15;
 
     public sealed interface Message {}

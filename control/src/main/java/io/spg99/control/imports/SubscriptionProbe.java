@@ -60,7 +60,7 @@ public final class SubscriptionProbe {
                 .exceptionally(failure -> FollowReading.Other.UNKNOWN);
     }
 
-    /** The platform's own look counts as coming from an address that the database allows. */
+    /** The platform's own check counts as coming from an address that the database allows. */
     private CompletionStage<SqlLogin> login(DatabaseSpec database) {
         return tenants.credentials(database.tenantId())
                 .thenCombine(addresses.of(database.databaseId()), (owner, ranges) -> {

@@ -26,8 +26,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Runs on each control node. It claims verifications from the catalog, has a Pageserver do them, and stores the
- * reports. It does one that is due at a time, and a few that users have requested beside it. Its state is only the
- * work in progress: after a restart the claims expire, and the work is claimed again.
+ * reports. It runs one due verification at a time, and also a few that users have requested. Its state is only the work
+ * in progress: after a restart the claims expire, and the work is claimed again.
  */
 public final class Scrubber {
 
@@ -37,7 +37,7 @@ public final class Scrubber {
     private static final Duration AFTER_DAMAGE = Duration.ofDays(1);
 
     private static final Duration AFTER_FAILURE = Duration.ofHours(1);
-    /** The most damaged databases that health and the metrics name. */
+    /** Health and the metrics name at most this many damaged databases. */
     private static final int MOST_SHOWN = 20;
 
     /** @param longestUnchecked the longest time for which the objects of a database have not been read */
@@ -126,7 +126,7 @@ public final class Scrubber {
         return new State(true, state.requests(), state.claims());
     }
 
-    /** Health reports a catalog that is away, so a failure only waits for the next tick. */
+    /** Health reports an unavailable catalog, so a failed claim only waits for the next tick. */
     private void claim(boolean scheduled, CompletionStage<Optional<Claim>> claiming) {
         context.pipeToSelf(
                 claiming,

@@ -1,6 +1,6 @@
 package io.spg99.control.job;
 
-/** A job has failed for a reason that its user is told. */
+/** The failure of a job, whose message goes to the user. */
 public final class JobFailure extends RuntimeException {
 
     public JobFailure(String message) {

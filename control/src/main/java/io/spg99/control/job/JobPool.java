@@ -18,7 +18,7 @@ public final class JobPool {
 
     private static final int MAX_RUNNING = 4;
 
-    /** A job has a thread also while it waits. */
+    /** The number of accepted jobs is limited, because a job has a thread also while it waits. */
     private static final int MAX_ACCEPTED = 128;
 
     private final String threadName;

@@ -100,7 +100,7 @@ public final class TemporaryBranches {
                         .withFrom(new Copy(moment, false)));
     }
 
-    /** One job's thread creates and closes it. */
+    /** A temporary branch, which one job's thread creates and closes. */
     public final class Branch implements AutoCloseable {
 
         private final String parentId;

@@ -152,7 +152,7 @@ public record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows database
     }
 
     /**
-     * Sends the log as a file, a line each but for messages that have several.
+     * Sends the log as a file, with one line for each message unless the message has several.
      *
      * @param newest the last line at the time of the request; the reader's key may have ended before later ones
      */

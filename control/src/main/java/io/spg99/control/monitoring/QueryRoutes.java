@@ -52,7 +52,8 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
                 .thenCompose(database -> databases
                         .look(database.id(), Optional.empty())
                         .thenCompose(seen -> {
-                            // The look has stored the newest figures, so a period that ends now must be fixed after it.
+                            // Asking the database has stored the newest figures, so a period that ends now must be
+                            // computed after that.
                             Optional<StatementRows.Period> period =
                                     since.or(() -> until).map(any -> statements.period(since, until));
                             return period.map(wanted -> statements.within(database.id(), wanted, ofPlatform, limit))
@@ -108,7 +109,7 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
     private static Map<String, Object> item(TextVisibility sight, StatementRows.Row row, boolean withMaximum) {
         StatementFigures figures = row.figures();
         Map<String, Object> json = new LinkedHashMap<>();
-        // Clients that know no whole numbers beyond 2^53 would change it.
+        // The ID is a string, because clients without integers beyond 2^53 would change a number.
         json.put("id", Long.toString(figures.id()));
         json.put("calls", figures.calls());
         json.put("total_ms", rounded(figures.totalMillis()));

@@ -122,7 +122,7 @@ public final class NodeRoutes {
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request, Change change) {
-        // Unlike the names of tenants, that of a node may have any characters.
+        // Unlike a tenant's name, a node's name may have any characters.
         String name = URLDecoder.decode(request.path("node").replace("+", "%2B"), StandardCharsets.UTF_8);
         CompletionStage<?> recorded =
                 drains.isPresent() ? drains.get().beforeChange() : CompletableFuture.completedStage(name);

@@ -100,7 +100,10 @@ record CodeFlow(
         return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Some providers have the groups only here. Others refuse this request, and have everything in the token. */
+    /**
+     * Reads UserInfo, because some providers have the groups only there. Others refuse this request, and have
+     * everything in the token.
+     */
     private Map<String, Object> userInfo(ProviderDiscovery endpoints, String accessToken)
             throws IOException, InterruptedException {
         ProviderHttp.Answer answer =

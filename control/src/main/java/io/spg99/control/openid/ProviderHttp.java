@@ -38,7 +38,7 @@ import javax.net.ssl.TrustManagerFactory;
  */
 record ProviderHttp(Optional<Path> caFile, Duration limit, Duration outage, Map<String, String> environment) {
 
-    /** Kubernetes has its keys only in the second type. */
+    /** Kubernetes serves its keys only with the second media type. */
     private static final String TYPES = "application/json, application/jwk-set+json";
 
     private static final int MOST_REPETITIONS = 5;
@@ -148,7 +148,7 @@ record ProviderHttp(Optional<Path> caFile, Duration limit, Duration outage, Map<
         return new Unreachable(reason, failure);
     }
 
-    /** The environment has secrets. */
+    /** Omits the environment, because it contains secrets. */
     @Override
     public String toString() {
         return "ProviderHttp[]";

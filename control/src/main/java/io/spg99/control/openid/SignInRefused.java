@@ -1,6 +1,6 @@
 package io.spg99.control.openid;
 
-/** A token or a code proves nothing. The message says why, and never quotes it. */
+/** Says that a token or a code is not valid. The message says why, and never quotes it. */
 public final class SignInRefused extends RuntimeException {
 
     public SignInRefused(String message) {

@@ -132,7 +132,10 @@ final class ChangeDatabase {
         };
     }
 
-    /** The generation comes from the actor, because the catalog's copy may lag. One that is still starting is new enough. */
+    /**
+     * The generation comes from the actor, because the catalog's copy may lag. A generation that is still starting is
+     * new enough.
+     */
     private CompletionStage<AppliedChange> restart(String id) {
         return replies.current(id)
                 .thenApply(AppliedChange::view)
@@ -142,7 +145,7 @@ final class ChangeDatabase {
                 .thenCompose(replies::applied);
     }
 
-    /** Each database may do this, also one that may not reach the others. */
+    /** Any database may set its own template flag, even one that may not reach the others. */
     private static boolean setsOwnTemplateFlag(Caller.Session session, ChangeRequest request) {
         return request instanceof ChangeRequest.Flags flags
                 && flags.target().database().equals(session.database().spec().name())

@@ -148,7 +148,10 @@ final class CreateBySql {
         });
     }
 
-    /** A tool's login may have created template1 long ago. While it is empty, it must not override a locale or a version. */
+    /**
+     * A tool's login may have created template1 long ago. While template1 is empty, it must not override a locale or a
+     * version.
+     */
     private CompletionStage<Optional<Entry>> unlessOnlyItsDefaults(NewDatabase request, Optional<Entry> template) {
         if (template.isEmpty()) {
             return completedStage(template);
@@ -251,7 +254,10 @@ final class CreateBySql {
                         .thenCompose(spec -> store(wanted, spec, roles))));
     }
 
-    /** A plain CREATE DATABASE copies template1, and nobody takes that for a copy without jobs and connections. */
+    /**
+     * A plain CREATE DATABASE copies template1, and users do not expect the result to be a copy without jobs and
+     * outgoing connections.
+     */
     private CompletionStage<NewDatabase> asOriginal(DatabaseRow template, NewDatabase request) {
         if (!DatabaseNames.isStandard(template.spec().name())) {
             return completedStage(request);

@@ -162,7 +162,7 @@ final class CreateDatabase {
         // The creation of a branch has the branch's ID, so an answer that comes before the actor's can name it too.
         Optional<AppliedChange.Begun> creation = Optional.of(new AppliedChange.Begun(spec.databaseId(), List.of()));
         return rows.addBranch(spec, planned.addresses(), caller.apiKey().orElseThrow())
-                // The copy times out alone, so that a start that was asked for still follows the creation.
+                // Only the copy of the future times out, so that a requested start still follows the creation.
                 .thenCompose(added -> DatabaseReplies.orIfLate(
                         tellActor(spec, start)
                                 .toCompletableFuture()
@@ -185,7 +185,7 @@ final class CreateDatabase {
                         : completedStage(reply));
     }
 
-    /** Waits a while for a database of that name to be deleted, as a job does that is run again at once. */
+    /** Waits a while for a database of that name to be deleted, which a job needs that is run again at once. */
     CompletionStage<Created> ensure(Caller.Key caller, NewDatabase request, ChangeRequest.Settings otherwise) {
         CallerRights.require(caller, DatabaseUse.CREATE);
         CallerRights.require(caller, DatabaseUse.CHANGE);

@@ -46,7 +46,7 @@ final class DatabaseNames {
                 }
             }
             case Caller.Session session -> {
-                // For SQL these exist even before their first login.
+                // For SQL, these databases exist even before their first login.
                 if (isStandard(name)) {
                     throw Refused.nameTaken(name);
                 }

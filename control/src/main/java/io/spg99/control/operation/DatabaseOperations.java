@@ -16,8 +16,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Each method applies the caller's rights, the rules for names, {@code Preflight}, the plan, the format gate and the
- * audit log. No method throws: its stage fails, and {@link Refused#from} says why.
+ * The operations that change a database. Each method applies the caller's rights, the rules for names, {@code
+ * Preflight}, the plan, the format gate and the audit log. No method throws: its stage fails, and {@link Refused#from}
+ * says why.
  */
 public final class DatabaseOperations {
 
@@ -34,7 +35,9 @@ public final class DatabaseOperations {
     /** The names replace those that the database and its deleted tenant had. */
     public record Undelete(DatabaseTarget target, Optional<String> name, Optional<String> tenant) {}
 
-    /** It has either a moment of the database's own history, or a database to be reset from. */
+    /**
+     * A request for a restore. It has either a moment of the database's own history, or a database to be reset from.
+     */
     public record Restore(DatabaseTarget target, Optional<Moment> at, Optional<BranchSource> from) {}
 
     public record Upgrade(DatabaseTarget target, PostgresChoice to, Optional<Duration> maxPause, boolean dropsSlots) {}

@@ -63,7 +63,10 @@ public record OperationWiring(
         return new BranchSources(catalog.databases(), catalog.imports(), histories);
     }
 
-    /** Each result orders only its own changes of a database, so a role keeps one for all its requests. */
+    /**
+     * Constructs the operations. Each instance orders only its own changes of a database, so a role uses one for all
+     * its requests.
+     */
     public DatabaseOperations operations() {
         ChangeDatabase changes = changes();
         return new DatabaseOperations(

@@ -67,7 +67,7 @@ record RenameDatabase(
     private CompletionStage<Done> renameWhenUnused(DatabaseRow database, String to) {
         String id = database.spec().databaseId();
         String old = database.spec().name();
-        // A plan does not count these, so each rename would give the account one more database.
+        // A plan does not count the standard databases, so each rename would give the account one more database.
         if (DatabaseNames.isStandard(old)) {
             throw Refused.denied("rename", "Tools expect a database named \"" + old + "\".", "Copy it instead.");
         }

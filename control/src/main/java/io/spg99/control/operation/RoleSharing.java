@@ -39,12 +39,12 @@ public final class RoleSharing {
     /** A writer that is being replaced serves no request for a moment. */
     private static final Duration WRITER_LIMIT = Duration.ofSeconds(10);
 
-    /** The library lets {@code postgres} have so many roles. */
+    /** The library lets {@code postgres} have this many roles. */
     private static final int MOST_IN_POSTGRES = 5000;
 
     private static final int MOST_NAMED = 20;
 
-    /** The names of so many roles fit into one request to a writer. */
+    /** The names of this many roles fit into one request to a writer. */
     private static final int MOST_OF_TEMPLATE = 500;
 
     private static final String ROLES_TO_SHARE = """
@@ -77,7 +77,10 @@ public final class RoleSharing {
         this.waits = waits;
     }
 
-    /** Returns the shared roles with these names in a database, and first makes its own ones shared. It must be awake. */
+    /**
+     * Returns the shared roles with these names in a database, and first shares those that are its own. The database
+     * must be awake.
+     */
     private CompletionStage<List<SharedRole>> publish(String databaseId, List<String> names) {
         if (names.isEmpty()) {
             return completedStage(List.of());

@@ -107,7 +107,7 @@ record SettingRules(
         DatabaseSetting.ALL.forEach(setting -> all.computeIfAbsent(setting, unnamed));
         Tunables blank = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
         if (!Boolean.parseBoolean(unnamed.apply(DatabaseSetting.OUTGOING_CONNECTIONS))) {
-            // A request that turns them on must then be stored too.
+            // A request that turns outgoing connections on must then be stored too.
             blank = OutgoingConnections.with(blank, false);
         }
         SizeRules.Result sized = new SizeRules(Profile.L1, Profile.L1, with(blank, all)).after(all);
@@ -172,7 +172,10 @@ record SettingRules(
         return AddressRanges.parse(ValueType.Addresses.ranges(value));
     }
 
-    /** Otherwise the request that ends a database's protection would also delete the database. */
+    /**
+     * Drops an expiry that has passed. Otherwise the request that ends a database's protection would also delete the
+     * database.
+     */
     private static Tunables withoutPassedExpiry(DatabaseView before, Tunables after) {
         boolean passed = after.retention()
                 .expiresAt()
@@ -191,7 +194,7 @@ record SettingRules(
         return after;
     }
 
-    /** A session names no guarded setting itself. */
+    /** Only a key is checked, because a session names no guarded setting itself. */
     private void require(Guard guard, String subject) {
         apiKey.ifPresent(key -> CallerRights.require(
                 key, Permission.parse(guard.permission()).orElseThrow(), subject + " " + guard.effect()));

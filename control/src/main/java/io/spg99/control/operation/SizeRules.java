@@ -15,12 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a request makes of a database's size and of the autoscaler's limits.
+ * Decides how a request changes a database's size and the autoscaler's limits.
  *
  * <p>A limit that a user has chosen stays until a user changes it. The other limits follow the size: the autoscaler
  * never goes below the size, and may go up to the largest profile.
  *
- * @param size   the profile that a user last asked for
+ * @param size the profile that a user last asked for
  * @param target the profile that the database has or is getting; the autoscaler may have chosen it
  */
 public record SizeRules(Profile size, Profile target, Tunables tunables) {

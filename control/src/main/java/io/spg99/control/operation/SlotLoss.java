@@ -12,7 +12,7 @@ final class SlotLoss {
 
     private SlotLoss() {}
 
-    /** This comes last before the operation begins. From then on, the database's actor watches for a first slot. */
+    /** Call this last before the operation begins. From then on, the database's actor watches for a first slot. */
     static CompletionStage<Void> requireAccepted(DatabaseReplies replies, FoundDatabase found, boolean dropsSlots) {
         return replies.current(found.id()).thenAccept(now -> {
             List<String> slots =

@@ -122,7 +122,7 @@ record UpgradeCheck(
                 .toList();
     }
 
-    /** In these states no session can look into the database. */
+    /** In these states, no session can examine the database. */
     private List<PreflightFact> ofState() {
         if (view.state().equals(Lifecycle.DELETING.word())) {
             return List.of(PreflightFact.Plain.DELETING);
@@ -194,7 +194,10 @@ record UpgradeCheck(
         return build.map(name -> name.replaceAll("^\\d+-|-lz4", ""));
     }
 
-    /** What was not checked must not look as if it had passed. The limit leaves the request time to begin the upgrade. */
+    /**
+     * Turns a failed step into an obstacle, so that it does not look as if it had passed. The limit leaves the request
+     * time to begin the upgrade.
+     */
     private CompletionStage<List<PreflightFact>> orObstacle(String what, CompletionStage<List<PreflightFact>> step) {
         Duration limit = requestTimeout.dividedBy(2);
         return step.toCompletableFuture()

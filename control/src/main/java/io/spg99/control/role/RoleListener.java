@@ -67,7 +67,7 @@ public final class RoleListener {
         work.whenComplete((synced, failure) -> replyTo.tell(new Reply(failure == null && synced)));
     }
 
-    /** Returns the way to the listeners of all reachable nodes. */
+    /** Returns a port that reaches the listeners of all reachable nodes. */
     public static RoleServers all(ActorSystem<?> system) {
         return new RoleServers() {
             @Override

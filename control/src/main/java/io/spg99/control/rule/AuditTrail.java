@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /** Port: one request's entry in the audit log. */
 public interface AuditTrail {
 
-    /** For a caller that only reads. */
+    /** Records nothing, for a caller that only reads. */
     AuditTrail NONE = new AuditTrail() {
         @Override
         public <T> CompletionStage<T> record(Supplier<CompletionStage<T>> operation) {

@@ -111,7 +111,10 @@ public record BranchKeyRules(KeyBranches keyBranches, AllowedAddressRows address
                 : CompletableFuture.completedStage(from);
     }
 
-    /** Does the same for a reset. It binds every key, because the holder of the branch key can read the result. */
+    /**
+     * Does the same for a reset. The rule applies to every key, because the holder of the branch key can read the
+     * result.
+     */
     public CompletionStage<BranchSource> forReset(
             ApiKey key, DatabaseRow target, DatabaseRow source, BranchSource from) {
         String targetId = target.spec().databaseId();
@@ -141,7 +144,10 @@ public record BranchKeyRules(KeyBranches keyBranches, AllowedAddressRows address
                         : CompletableFuture.completedStage(checked));
     }
 
-    /** A branch from before the parent's list would otherwise show the parent's present rows to any address. */
+    /**
+     * Gives a branch its parent's allowed addresses. A branch that is older than the parent's list would otherwise show
+     * the parent's present rows to any address.
+     */
     private CompletionStage<Done> inheritAddresses(String parentId, String branchId) {
         return addresses
                 .of(parentId)

@@ -27,7 +27,7 @@ import java.util.function.Function;
 /** Finds the database and the moment that a branch or a restore is made from. */
 public record BranchSources(DatabaseRows rows, ImportRows imports, Histories histories) {
 
-    /** Follows the name of a field that takes a moment. */
+    /** This text follows the name of a field that takes a moment. */
     public static final String MOMENT_RULE =
             "must be a time with a zone, like 2026-12-26 14:05 UTC or 2026-12-26T14:05:00+01:00,"
                     + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, the name of a restore point, or \"now\"";
@@ -78,7 +78,7 @@ public record BranchSources(DatabaseRows rows, ImportRows imports, Histories his
     }
 
     /**
-     * Every use of a history begins here, so that none can leave the check out.
+     * Every use of a history begins here, so that none can skip the check.
      *
      * @param field the field of the request that has the moment
      */

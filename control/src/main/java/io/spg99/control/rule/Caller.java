@@ -18,7 +18,7 @@ public sealed interface Caller {
         return this instanceof Key holder ? Optional.of(holder.key()) : Optional.empty();
     }
 
-    /** @param address the client's, which a database's allowed addresses must admit */
+    /** @param address the client's address, which a database's allowed addresses must admit */
     record Key(ApiKey key, Optional<InetAddress> address, AuditTrail audit) implements Caller {}
 
     /**

@@ -40,7 +40,7 @@ public record DatabaseTargets(
         return completedStage(Optional.of(own).filter(tenant -> tenant.name().equals(name)));
     }
 
-    /** Fails unless the caller may get at the database's contents. */
+    /** Fails unless the caller may read the database's contents. */
     public CompletionStage<FoundDatabase> contents(Caller.Key caller, DatabaseTarget target) {
         return find(caller, target, DatabaseUse.READ)
                 .thenCompose(found ->
@@ -98,7 +98,7 @@ public record DatabaseTargets(
                 });
     }
 
-    /** The server has checked who owns its own database, whose only such request changes {@code IS_TEMPLATE}. */
+    /** The server has already checked who owns its own database. The only such request changes {@code IS_TEMPLATE}. */
     private static boolean isOwnFlag(Caller.Session session, String name, DatabaseUse use) {
         return use == DatabaseUse.ALTER && name.equals(session.database().spec().name());
     }

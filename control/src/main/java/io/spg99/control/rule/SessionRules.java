@@ -68,7 +68,10 @@ public final class SessionRules {
                 new Refused.Words(database, "", hint));
     }
 
-    /** Otherwise a client could copy or change a database to which it may not connect. */
+    /**
+     * Requires that the caller may reach the other database. Otherwise a client could copy or change a database to
+     * which it may not connect.
+     */
     public static void requireReachable(Entry caller, Entry other, String action) {
         if (!AddressRanges.parse(other.addresses()).allowsAllOf(AddressRanges.parse(caller.addresses()))) {
             throw Refused.denied(
@@ -103,7 +106,7 @@ public final class SessionRules {
         return DatabaseSetting.LOCALE.valueIn(database.view().more());
     }
 
-    /** A copy keeps its template's indexes, so it cannot have another order. */
+    /** A copy keeps its template's indexes, so it cannot have another sort order. */
     public static void requireLocaleOf(Entry template, Map<DatabaseSetting, String> wanted) {
         requireSame(template, wanted, DatabaseSetting.LOCALE, "collation");
         requireSame(template, wanted, DatabaseSetting.LC_CTYPE, "LC_CTYPE");

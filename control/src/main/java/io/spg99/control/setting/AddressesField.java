@@ -13,7 +13,7 @@ public final class AddressesField {
 
     public static final String NAME = DatabaseSetting.ALLOWED_ADDRESSES.field();
 
-    /** Each login goes through the list. */
+    /** The number is limited, because each login goes through the list. */
     public static final int MAX_RANGES = 100;
 
     private AddressesField() {}

@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The options of {@code CREATE DATABASE} or {@code ALTER DATABASE}. Each method that reads them throws a {@link StatementRefusal}
- * for an option that the platform cannot honour, so that none is ignored.
+ * The options of {@code CREATE DATABASE} or {@code ALTER DATABASE}. Each method that reads them throws a {@link
+ * StatementRefusal} for an option that the platform cannot honour, so that none is ignored.
  *
- * @param locale the order and the letters that the options ask for
+ * @param locale the sort order and the character classes that the options ask for
  */
 record DatabaseOptions(
         Optional<String> template,

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the locale options of {@code CREATE DATABASE} make of the settings {@code locale} and {@code lc_ctype}.
+ * Translates the locale options of {@code CREATE DATABASE} into the settings {@code locale} and {@code lc_ctype}.
  *
  * @param notice says which option has another effect than in PostgreSQL
  */
@@ -52,7 +52,7 @@ record LocaleOptions(Map<DatabaseSetting, String> settings, Optional<String> not
                     "invalid locale name \"" + order.get() + "\" for builtin provider",
                     "Use LOCALE_PROVIDER icu.");
         }
-        // This provider decides what upper() does, which matters more than what text search takes for a letter.
+        // This provider decides what upper() does, which matters more than what text search treats as a letter.
         String letters = letters(order.get(), order);
         String asked = settings.put(DatabaseSetting.LC_CTYPE, letters);
         return new LocaleOptions(
@@ -68,7 +68,7 @@ record LocaleOptions(Map<DatabaseSetting, String> settings, Optional<String> not
         }
     }
 
-    /** Every other locale of the C library takes the letters of Unicode for letters. */
+    /** Every other locale of the C library classifies letters as Unicode does. */
     private static String letters(String ctype, Optional<String> order) {
         String language = language(ctype);
         if (OWN_CASES.contains(language) && !order.map(LocaleOptions::language).equals(Optional.of(language))) {

@@ -28,7 +28,10 @@ record RoleRequests(SiblingRows siblings, SharedRoleRows rows, TenantApi api, bo
 
     private static final String DUPLICATE_OBJECT = "42710";
 
-    /** {@code pg_dumpall} goes on to wake each database, but with {@code --globals-only} it would not expect that. */
+    /**
+     * With more databases, none is woken for its roles. {@code pg_dumpall} wakes each one anyway, but a user of {@code
+     * --globals-only} would not expect that.
+     */
     private static final int MOST_DATABASES = 1000;
 
     /** The answer must fit into one message between nodes. */
@@ -135,7 +138,10 @@ record RoleRequests(SiblingRows siblings, SharedRoleRows rows, TenantApi api, bo
                 fromElsewhere ? "Another database of the tenant shares it. ALTER ROLE changes it in all of them." : "");
     }
 
-    /** The server knows best about its own database, whose owner the session's transaction may have changed. */
+    /**
+     * The caller's server knows the owner of its own database best, because the session's transaction may have changed
+     * it.
+     */
     private CompletionStage<List<String>> othersOwnedBy(Entry database, SharedRole role) {
         return rows.ownedBy(role.id())
                 .thenApply(owned -> owned.stream()
@@ -160,7 +166,9 @@ record RoleRequests(SiblingRows siblings, SharedRoleRows rows, TenantApi api, bo
                                 "Run REASSIGN OWNED in each of them too."));
     }
 
-    /** Elsewhere than in its first database or in a maintenance database, only that one database loses the role. */
+    /**
+     * A drop outside the role's first database or a maintenance database removes the role only from that one database.
+     */
     private CompletionStage<SiblingAnswer> drop(Entry database, SharedRole role, boolean sharesAll) {
         if (role.way() != SharedRole.Way.FIRST && !sharesAll) {
             if (role.everywhere()) {
@@ -184,7 +192,10 @@ record RoleRequests(SiblingRows siblings, SharedRoleRows rows, TenantApi api, bo
         });
     }
 
-    /** The role would otherwise take the place of the other one in each database that has both. */
+    /**
+     * Refuses a name that another shared role has. The role would otherwise replace that one in each database that has
+     * both.
+     */
     private CompletionStage<SiblingAnswer> rename(Entry database, String to) {
         return rows.isNameTakenElsewhere(database.spec(), to).thenApply(taken -> {
             if (taken) {

@@ -35,7 +35,7 @@ public final class SiblingStatements {
 
     public static final String SETTING = "spg99.lifecycle.databases-by-sql";
 
-    /** So many siblings fit into one message between nodes. */
+    /** This many siblings fit into one message between nodes. */
     static final int PAGE = 500;
 
     private static final String TURNED_OFF = "The operator has turned off the management of databases by SQL.";
@@ -203,7 +203,9 @@ public final class SiblingStatements {
         });
     }
 
-    /** An operation records its own refusals in the audit log. This is for those that come before it. */
+    /**
+     * An operation records its own refusals in the audit log. This method records those that come before the operation.
+     */
     private static CompletionStage<SiblingAnswer> refuse(Caller caller, StatementRefusal refusal) {
         return caller.audit().record(() -> CompletableFuture.failedStage(refusal));
     }

@@ -222,7 +222,7 @@ public final class SqlRoutes {
         SqlSettings settings = runner.settings();
         Duration longest = new SqlTimeouts(settings).extend(http);
         SqlIdempotency idempotency = new SqlIdempotency(answers, request);
-        // One that does not say how long it is may be as long as any.
+        // A body without a declared length may have the maximum length.
         long bytes = http.entity().getContentLengthOption().orElse(settings.maxRequestBytes());
         if (bytes > settings.maxRequestBytes()) {
             return refuse(request, ApiError.tooLarge(settings.maxRequestBytes()));
@@ -278,7 +278,7 @@ public final class SqlRoutes {
                 .getAttribute(AttributeKeys.webSocketUpgrade)
                 .orElseThrow(() -> ApiError.notFound("this path is for WebSockets that carry PostgreSQL's protocol:"
                         + " GET /v2/openapi.json describes the API"));
-        // It counts for its address until the client has named its database.
+        // The tunnel counts for its address until the client has named its database.
         Shares.Place place = tunnels.takeOne(new Shares.Holder(
                         "", request.address().map(InetAddress::getHostAddress).orElse("")))
                 .orElseThrow(() -> ApiError.tooMany("the limit of "

@@ -13,7 +13,10 @@ final class CopyOmissions {
     private static final int MAX_LISTED = 200;
     private static final int MAX_DETAIL = 1000;
 
-    /** These would act on other tables, restrict them, or let more roles read the copy. */
+    /**
+     * These parts are never copied, because they would act on other tables, restrict them, or let more roles read the
+     * copy.
+     */
     private static final String NEVER_COPIED = """
             SELECT part.* FROM pg_class t, LATERAL (
               SELECT 'foreign key', conname::text, 'ON ' || conrelid::regclass || ' ' || pg_get_constraintdef(oid)

@@ -101,7 +101,7 @@ public final class TableCopy {
                     .map(OldColumn::definition)
                     .collect(Collectors.joining(", ", "CREATE TABLE " + copy.sql() + " (", ")")));
         } catch (SQLException e) {
-            // A unique violation in the catalogs, or a lock timeout.
+            // These codes mean a unique violation in the system catalogs, or a lock timeout.
             boolean isRace = Set.of("23505", "55P03").contains(String.valueOf(e.getSQLState()));
             throw new JobFailure("cannot create %s: %s"
                     .formatted(shown, isRace ? "another session uses that name; try again" : OwnerSession.reason(e)));

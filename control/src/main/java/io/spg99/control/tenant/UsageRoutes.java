@@ -32,7 +32,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 /** Shows what was used and how much the plan allows, and changes the plan. */
 public record UsageRoutes(UsageRows rows, AccountRow accountRow, TenantRows tenants) {
 
-    /** Also bounds the days in one answer. */
+    /** This limit also bounds the number of days in one answer. */
     private static final Duration LONGEST = Duration.ofDays(400);
 
     private static final int DEFAULT_LIMIT = 100;

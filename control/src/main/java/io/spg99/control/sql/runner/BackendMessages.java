@@ -8,18 +8,18 @@ import io.spg99.pgwire.Protocol;
 import java.util.Optional;
 import org.apache.pekko.util.ByteString;
 
-/** Puts together the messages of a server from the pieces in which they come. */
+/** Assembles a server's messages from the pieces in which they arrive. */
 final class BackendMessages {
 
-    /** On the heap, and nobody's but ours: nothing has to be released. */
+    /** This buffer is on the heap and is not shared, so it need not be released. */
     private final ByteBuf buffer = Unpooled.buffer();
 
     private final FrameDecoder frames;
 
-    /** What is still to come of a message that is skipped. */
+    /** The remaining bytes of a message that is being skipped. */
     private long skipping;
 
-    /** @param maxBytes of one message */
+    /** @param maxBytes the limit of one message */
     BackendMessages(int maxBytes) {
         this.frames = new FrameDecoder(maxBytes);
     }
@@ -30,7 +30,7 @@ final class BackendMessages {
         dropSkipped();
     }
 
-    /** The length of the next message without its type; 0 until its header is there. */
+    /** Returns the length of the next message without its type, or 0 until its header has arrived. */
     int nextBytes() {
         return buffer.readableBytes() < Protocol.HEADER_BYTES ? 0 : buffer.getInt(buffer.readerIndex() + 1);
     }
@@ -52,14 +52,17 @@ final class BackendMessages {
         skipping -= bytes;
     }
 
-    /** The first {@code bytes} of the next message, a longer error or notice, once they are there. Drops the rest. */
+    /**
+     * Returns the first {@code bytes} of the next message, which is a longer error or notice, once they have arrived.
+     * It drops the rest.
+     */
     Optional<FrameDecoder.Frame> nextReportCutTo(int bytes) {
         if (buffer.readableBytes() < bytes) {
             return Optional.empty();
         }
         ByteBuf body = Unpooled.buffer(bytes)
                 .writeBytes(buffer, buffer.readerIndex() + Protocol.HEADER_BYTES, bytes - Protocol.HEADER_BYTES)
-                // The ends of the field that was cut, and of the list of fields.
+                // These zeros end the field that was cut, and the list of fields.
                 .writeZero(2);
         FrameDecoder.Frame frame = new FrameDecoder.Frame(nextType(), body);
         skip();
@@ -67,7 +70,7 @@ final class BackendMessages {
     }
 
     /**
-     * The next one, if all of it is there; valid until the next {@link #add}.
+     * Returns the next message if all of it has arrived. It is valid until the next {@link #add}.
      *
      * @throws OversizedMessageException if it is longer than allowed
      */
@@ -79,7 +82,7 @@ final class BackendMessages {
         };
     }
 
-    /** What has come and is no whole message, or not read yet. */
+    /** Returns the bytes that have arrived and were not read as a message. */
     ByteString rest() {
         byte[] rest = new byte[buffer.readableBytes()];
         buffer.readBytes(rest);

@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The password check, from the client's side: between its StartupMessage and AuthenticationOk.
+ * Runs the client's side of the password check, between its StartupMessage and AuthenticationOk.
  *
  * <pre>
  * server: AuthenticationSASL            client: SASLInitialResponse
@@ -36,7 +36,7 @@ final class ClientLogin {
 
     record Say(ByteString message) implements Step {}
 
-    /** It ends here. */
+    /** The login has failed. */
     record Refused(Report why) implements Step {}
 
     enum Bare implements Step {

@@ -43,7 +43,7 @@ public final class CsvExport implements RowTransfer {
 
     private static final int PIECE_BYTES = 64 * 1024;
 
-    /** For that last line to reach the client, because the failure of a stream overtakes what is buffered. */
+    /** The last line gets this long to reach the client, because the failure of a stream overtakes buffered data. */
     private static final Duration LAST_LINE_TIME = Duration.ofSeconds(1);
 
     private final Materializer materializer;
@@ -126,7 +126,7 @@ public final class CsvExport implements RowTransfer {
         return rest;
     }
 
-    /** @param outcome of the run that feeds this export */
+    /** @param outcome the outcome of the run that feeds this export */
     CompletionStage<Answer> answer(CompletionStage<SqlOutcome> outcome) {
         return begun.thenCompose(firstAndMore -> firstAndMore.first().isEmpty()
                 ? outcome.thenApply(

@@ -81,7 +81,7 @@ public final class CsvImport implements RowTransfer {
         SqlWork transaction = SqlWork.transaction("BEGIN", statements, false, false);
         List<List<SqlStatement>> turns = new ArrayList<>(transaction.turns());
         if (types.isEmpty()) {
-            // It needs a turn of its own, because PostgreSQL takes no statement while COPY waits for data.
+            // These statements need their own turn, because PostgreSQL takes no statement while COPY waits for data.
             turns.add(1, ImportedSequences.advance(target, columns));
         }
         return new SqlWork(turns, new SqlWork.Form(false, false, false, false), 0);

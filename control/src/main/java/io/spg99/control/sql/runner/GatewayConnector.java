@@ -44,7 +44,7 @@ final class GatewayConnector {
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
-    /** For the Gateway to close a connection that this side has ended. */
+    /** The Gateway gets this long to close a connection that this side has ended. */
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
     private static final Duration CANCEL_LIMIT = Duration.ofSeconds(10);
@@ -56,7 +56,7 @@ final class GatewayConnector {
 
     /**
      * @param address {@code host:port}
-     * @param ca      who vouches for the Gateway, in PEM
+     * @param ca returns the CA of the Gateway's certificate, in PEM
      */
     GatewayConnector(ActorSystem<?> system, Supplier<String> address, Supplier<String> ca) {
         this.materializer = SystemMaterializer.get(system).materializer();
@@ -66,7 +66,7 @@ final class GatewayConnector {
             private Optional<SSLContext> made = Optional.empty();
             private String madeFor = "";
 
-            // One for all, so that sessions are resumed.
+            // All connections share one context, so that TLS sessions are resumed.
             @Override
             public synchronized SSLContext get() {
                 String now = ca.get();
@@ -96,14 +96,14 @@ final class GatewayConnector {
         }
     }
 
-    /** A connection, made when the flow is run. What it takes and gives is the protocol of PostgreSQL inside TLS. */
+    /** Returns a flow that connects when it is run. It carries PostgreSQL's protocol inside TLS. */
     Flow<ByteString, ByteString, ?> connection() {
         String target = address.get();
         int colon = target.lastIndexOf(':');
         String host = target.substring(0, colon);
         int port = Integer.parseInt(target.substring(colon + 1));
-        // TLS waits for the other side's farewell, however long an answer that nobody reads goes on: only a failure
-        // closes at once.
+        // TLS waits for the other side to close, however long an unread answer goes on. Only a failure closes the
+        // connection at once.
         Source<ByteString, ?> end =
                 Source.lazySource(() -> Source.<ByteString>never().initialTimeout(CLOSE_LIMIT));
         return Flow.of(ByteString.class)
@@ -124,7 +124,7 @@ final class GatewayConnector {
         SSLEngine engine = tls.get().createSSLEngine(host, port);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        // TLS from the first byte on, without a request for it.
+        // TLS begins with the first byte, without an SSLRequest.
         parameters.setApplicationProtocols(new String[] {Protocol.ALPN});
         // The certificate lacks this name, so the JDK checks it against the host.
         parameters.setServerNames(List.of(new SNIHostName(Protocol.PLATFORM_SERVER_NAME)));
@@ -133,10 +133,12 @@ final class GatewayConnector {
         return engine;
     }
 
-    /** Asks for the end of what runs in a session. Nobody waits for it: the session tells what became of it. */
+    /**
+     * Sends a cancel request for a session's statement. Nobody waits for it, because the session reports the outcome.
+     */
     void cancel(BackendMessage.Key key) {
         ByteString request = bytes(out -> ClientMessages.cancelRequest(out, key.processId(), key.secret()));
-        // The Gateway closes when the request has been delivered; before that this side must stay open.
+        // The Gateway closes the connection when it has delivered the request. This side must stay open until then.
         Source.single(request)
                 .concat(Source.maybe())
                 .via(connection())

@@ -16,13 +16,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.util.ByteString;
 
-/** One statement's result, written while it comes: only its text is kept. */
+/** Writes one statement's result as JSON while it arrives, and keeps only that text. */
 final class ResultJson {
 
-    /** The command, its object's oid for INSERT, and how many rows. */
+    /** Matches a command tag: the command, the OID for INSERT, and the number of rows. */
     private static final Pattern TAG = Pattern.compile("(?<command>[^0-9]*?)( (?<oid>\\d+))?( (?<rows>\\d+))?");
 
-    // Types whose text is a value of JSON (pg_type.oid).
+    // The OIDs of the types whose text is a JSON value.
     private static final int BOOL = 16;
     private static final int INT2 = 21;
     private static final int INT4 = 23;
@@ -50,7 +50,7 @@ final class ResultJson {
         }
     }
 
-    /** Bytes so far. */
+    /** Returns the number of bytes written so far. */
     int size() {
         return out.size() + json.getOutputBuffered();
     }
@@ -119,14 +119,14 @@ final class ResultJson {
         }
     }
 
-    /** @param moveTag of the MOVE that passed the remaining rows */
+    /** @param moveTag the command tag of the MOVE that skipped the remaining rows */
     void skipped(String moveTag) {
         skippedRows = OptionalLong.of(Long.parseLong(moveTag.substring(moveTag.indexOf(' ') + 1)));
     }
 
     /**
-     * @param tag   as PostgreSQL names what it has done
-     * @param nanos that it took
+     * @param tag PostgreSQL's command tag
+     * @param nanos the statement's duration
      */
     ByteString end(String tag, long nanos) throws IOException {
         if (!hasFields) {
@@ -135,7 +135,7 @@ final class ResultJson {
         json.writeEndArray();
         Matcher parts = TAG.matcher(tag);
         String command = parts.matches() ? parts.group("command") : "";
-        // As node-postgres has it: one word.
+        // The command is one word, as in node-postgres.
         json.writeStringField("command", form.isScript() ? command : command.split(" ", 2)[0]);
         Optional<String> count = command.isEmpty()
                 ? Optional.empty()

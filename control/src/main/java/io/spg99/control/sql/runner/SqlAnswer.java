@@ -25,7 +25,7 @@ final class SqlAnswer {
     private final SqlResults results = new SqlResults();
     private final List<ByteString> notices = new ArrayList<>();
 
-    /** Of the complete results and the notices. */
+    /** The size of the complete results and the notices. */
     private long bytes;
 
     private long reservedBytes;
@@ -89,7 +89,9 @@ final class SqlAnswer {
                 form.isList() ? list(ByteString.fromString("null")) : labelled().getFirst(), Optional.empty());
     }
 
-    /** A script that has results is answered with them, whatever ended it: its client must learn what was done. */
+    /**
+     * A script that has results is answered with them after any failure, because its client must learn what was done.
+     */
     SqlOutcome failed(SqlFailure failure) {
         if (failure.refusal().isPresent() && (!form.isScript() || results.isEmpty())) {
             return failure.refusal().get();

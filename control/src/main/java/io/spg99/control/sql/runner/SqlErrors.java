@@ -4,7 +4,7 @@ import io.spg99.pgwire.BackendMessage.Report;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Errors of PostgreSQL as JSON has them: the names that node-postgres gives their fields. */
+/** Writes PostgreSQL's errors as JSON, with the field names of node-postgres. */
 public final class SqlErrors {
 
     /** The field that an error has if its statement may have committed something. Its value is {@code unknown}. */
@@ -55,7 +55,7 @@ public final class SqlErrors {
         return json;
     }
 
-    /** @param offset of the statement in the text that its author knows, in characters */
+    /** @param offset the statement's position in the text that its author knows, in characters */
     static Map<String, String> json(Report report, int offset) {
         Map<String, String> json = new LinkedHashMap<>();
         NAMES.forEach((letter, name) -> {

@@ -83,7 +83,7 @@ final class SqlExchange {
         run.outcome().ifPresent(outcome::complete);
     }
 
-    /** @return what to send now; may be nothing */
+    /** Takes bytes from the Gateway, and returns the bytes to send now, which may be none. */
     synchronized ByteString hear(ByteString bytes) {
         messages.add(bytes);
         ByteString reply = GatewayConnector.bytes(this::hearAll);
@@ -126,7 +126,7 @@ final class SqlExchange {
         if (awaitsReadOnlyMode && frame.type() == Protocol.PARAMETER_STATUS) {
             awaitsReadOnlyMode = !ReadOnlyMode.isConfirmedBy(frame.body());
         }
-        // What comes before the key is the Gateway's own, and cannot be from a tenant's server.
+        // The messages before the key come from the Gateway itself, and never from a tenant's server.
         if (frame.type() == Protocol.PARAMETER_STATUS && loggedIn && key.isEmpty()) {
             egress.hear(frame.body());
             return;

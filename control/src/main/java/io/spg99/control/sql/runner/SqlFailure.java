@@ -71,7 +71,7 @@ record SqlFailure(Map<String, String> error, Optional<SqlOutcome> refusal) {
         return new SqlFailure(error, Optional.of(outcome));
     }
 
-    /** Even a script is then not answered with 200, so that a retry with its Idempotency-Key runs. */
+    /** Even a script then gets no status 200, so that a retry with its Idempotency-Key runs. */
     private SqlFailure refusedAsError() {
         return refusedAs(new SqlOutcome.Failed(error));
     }

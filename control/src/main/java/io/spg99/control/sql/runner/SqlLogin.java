@@ -5,9 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * As whom to log in, and where.
+ * The user, the password and the database of a login.
  *
- * @param settings of the session, as a client gives them in its startup packet
+ * @param settings the session's settings, as a client gives them in its startup packet
  */
 public record SqlLogin(String user, String password, String database, Map<String, String> settings) {
 
@@ -15,7 +15,7 @@ public record SqlLogin(String user, String password, String database, Map<String
         settings = Map.copyOf(settings);
     }
 
-    /** The same with one setting more. */
+    /** Returns this login with one more setting. */
     public SqlLogin with(String setting, String value) {
         return with(Map.of(setting, value));
     }

@@ -12,14 +12,16 @@ public sealed interface SqlOutcome {
     /** @param scriptError the SQLSTATE of the error that ended a script, whose answer contains that error */
     record Answered(ByteString json, Optional<String> scriptError) implements SqlOutcome {}
 
-    /** PostgreSQL's error, or the Gateway's in its place: by the names of node-postgres, the most important first. */
+    /**
+     * PostgreSQL's or the Gateway's error, with the field names of node-postgres. The most important field comes first.
+     */
     record Failed(Map<String, String> error) implements SqlOutcome {
         public Failed {
             error = Collections.unmodifiableMap(new LinkedHashMap<>(error));
         }
     }
 
-    /** Rolled back, or not begun, because of a limit of {@link SqlSettings}. Nothing was committed. */
+    /** The request was rolled back, or not begun, because of a limit of {@link SqlSettings}. Nothing was committed. */
     enum Limited implements SqlOutcome {
         ANSWER_TOO_LARGE,
         OUT_OF_TIME,

@@ -1,4 +1,4 @@
 package io.spg99.control.sql.runner;
 
-/** Who asks for what. */
+/** A request for SQL, with its login and its statements. */
 public record SqlRequest(SqlLogin as, SqlWork work, SqlEgress egress) {}

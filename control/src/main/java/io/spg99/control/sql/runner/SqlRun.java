@@ -51,7 +51,7 @@ final class SqlRun {
 
     private Optional<SqlOutcome> outcome = Optional.empty();
 
-    // Of the current turn.
+    // These fields describe the current turn.
     private @Nullable SqlTurn turn;
     private final List<Completed> completed = new ArrayList<>();
     private int statement;

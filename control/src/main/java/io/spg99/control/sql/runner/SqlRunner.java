@@ -26,12 +26,12 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Runs statements for those who ask over HTTP: for each request it is a client of the Gateway, from login to end. So waking, pooling,
- * limits and errors are those of every client.
+ * Runs the statements of HTTP requests. For each request it logs in to the Gateway as a client, so wakes, pooling,
+ * limits and errors are the same as for any client.
  */
 public final class SqlRunner {
 
-    /** For a query to end that was cancelled; then its connection is closed. */
+    /** A cancelled query gets this long to end. Then its connection is closed. */
     private static final Duration CANCEL_GRACE = Duration.ofSeconds(5);
 
     /** A cancel request is repeated, because PostgreSQL ignores one that arrives between two statements. */
@@ -69,7 +69,7 @@ public final class SqlRunner {
     }
 
     /**
-     * What comes through a WebSocket, in the protocol of PostgreSQL, goes on to the Gateway.
+     * Passes PostgreSQL's protocol from a WebSocket on to the Gateway.
      *
      * @param added entries that are added to the client's startup packet
      * @param hasRoom is asked once the client has named its user and its database
@@ -79,11 +79,13 @@ public final class SqlRunner {
     }
 
     /**
-     * @param login        names the user and the database for which the request counts
-     * @param requestBytes that the request takes in memory
-     * @param reader       reads it, once there is room for it
-     * @param abandoned    completes if nobody waits for the answer any more: what runs is cancelled then
-     * @return fails only as {@code reader} does
+     * Runs one request.
+     *
+     * @param login names the user and the database for which the request counts
+     * @param requestBytes the memory that the request takes
+     * @param reader reads the request, once there is room for it
+     * @param abandoned completes if nobody waits for the answer any more, which cancels the running statement
+     * @return a stage that fails only if {@code reader} does
      */
     public CompletionStage<SqlOutcome> run(
             SqlLogin login,
@@ -129,7 +131,7 @@ public final class SqlRunner {
         });
     }
 
-    /** @param begin must see to it that the slot is closed */
+    /** @param begin must make sure that the slot is closed */
     private <R, T> CompletionStage<T> admit(
             SqlLogin login,
             long requestBytes,
@@ -191,8 +193,8 @@ public final class SqlRunner {
                 .takeWhile(said -> !exchange.isOver(), true)
                 .via(transfer.stage())
                 .filter(said -> !said.isEmpty())
-                // So that it goes on listening while the other side is slow to take what was said: both would wait for
-                // ever.
+                // The buffer lets this side go on reading while the Gateway is slow to take what was sent. Otherwise
+                // both would wait for ever.
                 .buffer(4, OverflowStrategy.backpressure())
                 .prepend(Source.single(exchange.begin()));
         return gateway.connection().joinMat(conversation, Keep.right()).run(materializer);

@@ -4,15 +4,15 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 
 /**
- * Limits of SQL over HTTP.
+ * The limits of SQL over HTTP.
  *
- * @param maxRequestBytes   of one request's body
- * @param maxAnswerBytes    of one answer
- * @param maxMemoryBytes    of all requests and answers that are under way
- * @param timeLimit         from a request to its answer, the database's waking included
- * @param maxRunning        requests at once
- * @param maxRunningPerUser of these, with the same user of PostgreSQL
- * @param maxTunnels        WebSockets at once
+ * @param maxRequestBytes the size of one request's body
+ * @param maxAnswerBytes the size of one answer
+ * @param maxMemoryBytes the memory of all running requests and their answers
+ * @param timeLimit the time from a request to its answer, including a wake of the database
+ * @param maxRunning the number of requests at once
+ * @param maxRunningPerUser how many of these may have the same PostgreSQL user
+ * @param maxTunnels the number of WebSockets at once
  */
 public record SqlSettings(
         long maxRequestBytes,

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * How many requests are under way, whose they are, and how much memory they hold. Each limit has a reserve for those who
- * hold little. Threads of many streams come here.
+ * Counts the running requests, their users and their memory. Each limit has a reserve for users who hold little. Any
+ * thread may call it.
  */
 final class SqlSlots {
     private final SqlSettings settings;
@@ -48,7 +48,7 @@ final class SqlSlots {
             this.bytes = memory.place(holder);
         }
 
-        /** Whether there is room for so much more. */
+        /** Reserves this much more memory, and returns false if there is no room. */
         boolean hold(long more) {
             return bytes.take(more);
         }

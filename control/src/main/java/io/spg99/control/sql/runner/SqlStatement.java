@@ -6,9 +6,10 @@ import java.util.Optional;
 /**
  * One statement.
  *
- * @param parameters as text; empty for NULL
- * @param offset     characters before it in the text that it is a part of: PostgreSQL counts positions from its beginning
- * @param isAsked    whether its result belongs into the answer
+ * @param parameters their values as text; empty for NULL
+ * @param offset the number of characters before it in its script, because PostgreSQL counts positions from the
+ *     statement's beginning
+ * @param isAsked whether its result belongs in the answer
  */
 public record SqlStatement(String text, List<Optional<String>> parameters, int offset, boolean isAsked) {
 
@@ -21,7 +22,7 @@ public record SqlStatement(String text, List<Optional<String>> parameters, int o
         return TransactionEffect.of(text).endsTransaction();
     }
 
-    /** One that nobody asked for, but that those that were asked for need. */
+    /** Returns a statement that the client did not send, but that the client's statements need. */
     static SqlStatement around(String text) {
         return new SqlStatement(text, List.of(), 0, false);
     }

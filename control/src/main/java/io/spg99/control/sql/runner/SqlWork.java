@@ -7,13 +7,13 @@ import java.util.Optional;
 /**
  * What a request asks for.
  *
- * @param turns   statements that are sent together; the next turn begins when one has ended without an error
- * @param form    of the answer
- * @param maxRows that are shown of each result; 0 for all
+ * @param turns statements that are sent together; the next turn begins when one has ended without an error
+ * @param form the form of the answer
+ * @param maxRows how many rows of each result are shown; 0 for all
  */
 public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
 
-    /** In one request: each takes memory beside its text. */
+    /** One request has at most this many statements, because each takes memory beside its text. */
     public static final int MAX_STATEMENTS = 10_000;
 
     /** The statistics hide statements that begin like this, and so also the BEGIN and COMMIT around them. */
@@ -36,10 +36,11 @@ public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
     }
 
     /**
-     * All or none. The commit is a turn of its own, so that it is requested only when all results fit into the answer.
+     * Runs the statements in one transaction. The commit is a turn of its own, so that it is requested only when all
+     * results fit into the answer.
      *
-     * @param begin      how the transaction begins
-     * @param statements of which only the last may {@link SqlStatement#endsTransaction end the transaction}
+     * @param begin how the transaction begins
+     * @param statements only the last of them may {@link SqlStatement#endsTransaction end the transaction}
      */
     public static SqlWork transaction(String begin, List<SqlStatement> statements, boolean rawText, boolean arrayMode) {
         List<SqlStatement> body = new ArrayList<>();
@@ -50,7 +51,10 @@ public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
         return new SqlWork(List.of(body, List.of(end)), new Form(true, false, rawText, arrayMode), 0);
     }
 
-    /** Each statement by itself, as psql does it, until one fails. Of a text with more than {@link #MAX_STATEMENTS} the rest is not read. */
+    /**
+     * Runs each statement by itself, as psql does, until one fails. Statements beyond {@link #MAX_STATEMENTS} are not
+     * read.
+     */
     public static SqlWork script(String text, int maxRows) {
         return new SqlWork(
                 SqlScript.split(text).stream().map(List::of).toList(), new Form(true, true, true, true), maxRows);

@@ -8,11 +8,11 @@ import java.util.regex.Pattern;
 
 /**
  * What a statement can do to its transaction, as far as its text tells. The kind decides when the commit is requested,
- * and what can be said about a statement that did not end well. A doubt is resolved towards the more careful kind.
+ * and what can be said about a statement that did not end well. In case of doubt, the more careful kind is chosen.
  *
- * @param mayReturnRows   whether the result can be of any size, so that the commit must wait for it
+ * @param mayReturnRows whether the result can be of any size, so that the commit must wait for it
  * @param commitsByItself whether it can commit a part of its work while it runs, outside a transaction block
- * @param savepoint       the name in a statement about a savepoint, else empty
+ * @param savepoint the name in a statement about a savepoint, else empty
  */
 record TransactionEffect(Control control, boolean mayReturnRows, boolean commitsByItself, String savepoint) {
 
@@ -92,7 +92,7 @@ record TransactionEffect(Control control, boolean mayReturnRows, boolean commits
         };
     }
 
-    /** VACUUM and its like commit too, but leave nothing behind that a repetition would do twice or fail on. */
+    /** VACUUM and similar commands commit too, but repeating them does nothing twice and does not fail. */
     private static boolean commitsByItself(String first, String text) {
         return switch (first) {
             case "call" -> true;

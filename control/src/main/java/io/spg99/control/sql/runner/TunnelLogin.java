@@ -33,9 +33,9 @@ import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between a client in a WebSocket and the Gateway until the client is logged in; then everything passes as it is. Clients at the
- * edge send their password at once and unasked, to spare round trips (WebSockets are encrypted like any request, by whoever serves
- * HTTPS); the Gateway is shown by SCRAM that it is known.
+ * Handles the login of a WebSocket client at the Gateway, and then passes all bytes through. Clients at the edge send
+ * their password at once and unasked, to save round trips. HTTPS encrypts it, like any request. This stage then proves
+ * the password to the Gateway by SCRAM.
  *
  * <pre>
  * client                                     here                                      Gateway
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, ByteString, ByteString>> {
 
-    /** PostgreSQL's own limits. */
+    /** These limits are PostgreSQL's own. */
     private static final int MAX_STARTUP = 10_000;
 
     private static final int MAX_LOGIN_MESSAGE = 65_536;
@@ -99,10 +99,10 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
     }
 
     private enum Phase {
-        /** The client's first packet. */
+        /** The client's first packet is awaited. */
         STARTUP,
         PASSWORD,
-        /** Between here and the Gateway; the client waits. */
+        /** This stage logs in to the Gateway, while the client waits. */
         CHECK,
         OPEN,
         CLOSED
@@ -120,7 +120,7 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
         private String database = "";
         private Optional<WrongPasswords.Attempt> attempt = Optional.empty();
         private @Nullable ClientLogin login;
-        /** What the Gateway asked before the password was there. */
+        /** The Gateway's request for authentication, if it came before the password. */
         private BackendMessage.@Nullable Authentication question;
 
         Logic() {
@@ -191,7 +191,7 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
             }
         }
 
-        /** Whether all of a packet was there. */
+        /** Returns true if a whole packet has arrived. */
         private boolean hearStartup() {
             switch (startups.decode(heard)) {
                 case Decoded.NeedMore<StartupPacket> more -> {
@@ -208,7 +208,7 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
                 case StartupPacket.SslRequest.INSTANCE, StartupPacket.GssEncRequest.INSTANCE ->
                     emit(toClient, ByteString.fromArray(new byte[] {ServerMessages.DECLINE}));
                 case StartupPacket.CancelRequest cancel -> {
-                    // The Gateway says nothing, and closes when it is done.
+                    // The Gateway does not answer a cancel request, and closes the connection when it is done.
                     phase = Phase.CHECK;
                     emit(
                             toGateway,
@@ -327,7 +327,7 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
             return new SqlError(report.field('C'), report.field('M'), report.field('H'));
         }
 
-        /** The last that the client hears. */
+        /** Sends the client an error as its last message. */
         private void refuse(SqlError error) {
             phase = Phase.CLOSED;
             emit(toClient, GatewayConnector.bytes(out -> ServerMessages.fatal(out, error)));

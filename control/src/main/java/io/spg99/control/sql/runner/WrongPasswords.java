@@ -7,11 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.Optional;
 
 /**
- * The passwords that the Gateway has lately refused. It delays each check after that, so a forgotten client that goes on
- * sending one would fill all places for requests or WebSockets. Each such password therefore gets only a few. Any
+ * The passwords that the Gateway has lately refused. It delays each check after that, so a forgotten client that goes
+ * on sending one would fill all places for requests or WebSockets. Each such password therefore gets only a few. Any
  * thread may call this class.
  *
- * <p>Places only for right passwords would not do, because a guesser would see at once which of its requests gets one.
+ * <p>Reserving places for right passwords would not work, because a guesser would see at once which of its requests
+ * gets one.
  */
 final class WrongPasswords {
 
@@ -23,7 +24,7 @@ final class WrongPasswords {
     /** A password that is forgotten for newer ones is known again after its next check. */
     private static final int MOST_REMEMBERED = 1_000;
 
-    /** By the digest of the login. The longest unused comes first. */
+    /** The key is the digest of the login. The entry that was unused for longest comes first. */
     private final LinkedHashMap<String, Shares> refused = new LinkedHashMap<>(16, 0.75f, true);
 
     private final int placesOfEach;

@@ -55,8 +55,8 @@ import org.apache.pekko.serialization.Serialization;
 
 /**
  * Opens the catalog of one installation, which is the schema {@code catalog} in PostgreSQL, and constructs the classes
- * of its tables. Only the wiring of a role sees this class. Every other class gets the tables that it needs. Nothing here
- * blocks but open and close.
+ * of its tables. Only the wiring of a role sees this class. Every other class gets the tables that it needs. Only
+ * opening and closing block.
  */
 public final class Catalog implements AutoCloseable {
 
@@ -145,7 +145,7 @@ public final class Catalog implements AutoCloseable {
         return databases;
     }
 
-    /** @param serialization that of the journal, which is in the same database as the catalog */
+    /** @param serialization the journal's serialization; the journal is in the same database as the catalog */
     public StoredDatabases storedDatabases(Serialization serialization) {
         return new StoredDatabases(sql, serialization);
     }

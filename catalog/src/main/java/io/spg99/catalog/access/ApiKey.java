@@ -9,13 +9,13 @@ import java.util.Set;
 /**
  * Describes an API key. It never has the key's secret.
  *
- * @param tenantId   the one tenant that it sees, with scope {@link KeyScope#TENANT} or {@link KeyScope#BRANCHES}
- * @param tenant     that tenant's name
- * @param expiresAt  from then on it is refused; empty for never
- * @param lastUsedAt to the minute
- * @param parent     the database that it may branch, with scope {@link KeyScope#BRANCHES}
- * @param limits     empty for a key whose permissions also decide on SQL, and that sees stored passwords
- * @param signIn     present if a sign-in has made the key, which then also has limits
+ * @param tenantId the one tenant that it sees, with scope {@link KeyScope#TENANT} or {@link KeyScope#BRANCHES}
+ * @param tenant that tenant's name
+ * @param expiresAt the time from which it is refused; empty if it never expires
+ * @param lastUsedAt its last use, to the minute
+ * @param parent the database that it may branch, with scope {@link KeyScope#BRANCHES}
+ * @param limits empty for a key whose permissions also decide on SQL, and that sees stored passwords
+ * @param signIn present if a sign-in has made the key, which then also has limits
  */
 public record ApiKey(
         String id,
@@ -55,7 +55,7 @@ public record ApiKey(
         return parent.map(Parent::id).filter(databaseId::equals).isPresent();
     }
 
-    /** @param owner id of a tenant */
+    /** @param owner the ID of a tenant */
     public boolean sees(String owner) {
         return scope == KeyScope.GLOBAL
                 || scope == KeyScope.ACCOUNT
@@ -80,7 +80,7 @@ public record ApiKey(
         return limits.map(Limits::sql).orElse(may(Permission.CAN_CREATE_DB) ? SqlAccess.OWNER : SqlAccess.NONE);
     }
 
-    /** A stored password is the owner's, and outlives the key. */
+    /** A stored password gives the owner's rights, and outlives the key. */
     public boolean seesPasswords() {
         return isLasting() && sql().equals(SqlAccess.OWNER);
     }

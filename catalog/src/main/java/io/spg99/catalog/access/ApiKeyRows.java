@@ -32,7 +32,7 @@ import org.apache.pekko.Done;
 /** Stores the API keys as hashes. A lookup by hash leaks nothing useful through its timing. */
 public final class ApiKeyRows {
 
-    /** A key in use is written to no more often than this. */
+    /** The time of a key's last use is written at most this often. */
     private static final Duration LAST_USED_STEP = Duration.ofMinutes(1);
 
     /** An expired key of a sign-in is kept for this long, so that a node whose clock is ahead deletes no valid one. */
@@ -94,7 +94,7 @@ public final class ApiKeyRows {
                 DELETE FROM catalog.api_key WHERE hash = ? AND EXISTS (SELECT FROM earlier)""", Secrets.hash(apiKey));
     }
 
-    /** @param tenant the one that it sees, with scope {@link KeyScope#TENANT}; empty with the others */
+    /** @param tenant the one tenant that the key sees, with scope {@link KeyScope#TENANT}; empty with other scopes */
     public CompletionStage<NewApiKey> create(
             String name,
             KeyScope scope,
@@ -179,7 +179,7 @@ public final class ApiKeyRows {
                 key.signIn().flatMap(ApiKey.SignIn::run));
     }
 
-    /** The key that a client has sent. Empty if there is none such, or none any longer. */
+    /** Returns the key that a client has sent, or empty if it is unknown or no longer valid. */
     public CompletionStage<Optional<ApiKey>> find(String apiKey) {
         return valid("WHERE k.hash = ?", Secrets.hash(apiKey), Integer.toString(apiKey.hashCode()))
                 .thenApply(ApiKeyRows::first);
@@ -252,7 +252,7 @@ public final class ApiKeyRows {
                         .orElseThrow(() -> new IllegalStateException("catalog holds an unknown scope: " + scope)),
                 Optional.ofNullable(row.getString("tenant_id")),
                 Optional.ofNullable(row.getString("tenant")),
-                // What a newer program may have given is nothing that this one can allow.
+                // A permission that only a newer program knows is ignored.
                 Arrays.stream((String[]) row.getArray("permissions").getArray())
                         .flatMap(word -> Permission.parse(word).stream())
                         .collect(Collectors.toSet()),
@@ -294,7 +294,7 @@ public final class ApiKeyRows {
         });
     }
 
-    /** Takes effect with the next request that brings the key, and is final: see {@code revoked-keys.sql}. */
+    /** Revokes a key from its next request on. That is final: see {@code revoked-keys.sql}. */
     public CompletionStage<Done> revoke(String id) {
         return sql.update("DELETE FROM catalog.api_key WHERE id = ?", id);
     }

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /**
- * Browsers that act for the holder of an API key without having it. A session is a sealed note of the key's id, which
- * is worth nothing once the key is revoked. The catalog stores only the sessions whose user has logged out.
+ * Manages the sessions in which browsers act for an API key without having its secret. A session is the key's ID,
+ * sealed, and is useless once the key is revoked. The catalog stores only the sessions whose user has logged out.
  */
 public final class BrowserLogins {
 
@@ -54,10 +54,13 @@ public final class BrowserLogins {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(masterKey.seal(note, PLACE));
     }
 
-    /** @param id the hash of the sealed note; nobody can log in with it */
+    /** @param id the hash of the sealed session; nobody can log in with it */
     public record Session(String id, String keyId, Instant expiresAt) {}
 
-    /** Reads a cookie. Returns empty if the session has expired or is none of ours. It may have been ended. */
+    /**
+     * Reads a cookie. Returns empty if the session has expired or is not from this platform. It does not check for a
+     * logout.
+     */
     public Optional<Session> read(String cookie) {
         try {
             byte[] sealed = Base64.getUrlDecoder().decode(cookie);
@@ -77,7 +80,7 @@ public final class BrowserLogins {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(masterKey.seal(note, SIGN_IN));
     }
 
-    /** Returns empty if the cookie has expired or is none of ours. */
+    /** Returns empty if the cookie has expired or is not from this platform. */
     public Optional<String> openSignIn(String cookie) {
         try {
             String[] note = masterKey
@@ -116,7 +119,7 @@ public final class BrowserLogins {
                         .collect(Collectors.toSet()));
     }
 
-    /** A word that logs a browser in, once, within some hours. */
+    /** Returns a token that logs a browser in once, within some hours. */
     public CompletionStage<String> link(ApiKey key) {
         String word = secrets.id() + secrets.id();
         Instant now = clock.instant();
@@ -128,7 +131,7 @@ public final class BrowserLogins {
         });
     }
 
-    /** Id of the key that such a word was made for; empty the second time. */
+    /** Uses a token of {@link #link} up, and returns the ID of its key. A second use returns empty. */
     public CompletionStage<Optional<String>> use(String word) {
         String delete = "DELETE FROM catalog.login_link WHERE hash = ? AND expires_at > ? RETURNING key_id";
         return sql.first(delete, TEXT, Secrets.hash(word), clock.instant());

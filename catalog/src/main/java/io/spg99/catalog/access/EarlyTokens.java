@@ -21,7 +21,7 @@ public final class EarlyTokens implements NodeTokens {
     private final Map<String, Terms> tokens = new ConcurrentHashMap<>();
     private final Clock clock;
 
-    /** Complete when all are there. */
+    /** Present after {@link #moveTo}. It completes when all tokens are in the catalog. */
     private Optional<CompletionStage<NodeTokens>> catalog = Optional.empty();
 
     public EarlyTokens(Clock clock) {
@@ -64,7 +64,10 @@ public final class EarlyTokens implements NodeTokens {
                 .orElseGet(() -> CompletableFuture.completedStage(here.get()));
     }
 
-    /** Used ones too: whoever comes with one is told so. Who still asks here is answered from there. */
+    /**
+     * Moves all tokens to the catalog, and passes later requests on to it. Used tokens move too, so that a node with
+     * one is told that it was used.
+     */
     public synchronized CompletionStage<?> moveTo(NodeTokens others) {
         CompletionStage<NodeTokens> moved = CompletableFuture.allOf(tokens.entrySet().stream()
                         .map(token ->

@@ -135,7 +135,9 @@ public final class GrantRows {
         return change.thenCompose(result -> directory.expiredEverywhere().thenApply(done -> result));
     }
 
-    /** The change of the grant's row has waited for the sign-ins that had locked it, so this sees their keys. */
+    /**
+     * The update of the grant's row has waited for the sign-ins that had locked it, so this statement sees their keys.
+     */
     private static void revokeKeys(Connection connection, Grant grant) throws SQLException {
         update(connection, "DELETE FROM catalog.api_key WHERE grant_id = ?", grant.id());
     }

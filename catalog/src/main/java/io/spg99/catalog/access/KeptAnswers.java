@@ -27,7 +27,7 @@ public final class KeptAnswers {
 
     private static final Duration KEPT = SealedColumn.ANSWER_LIFETIME;
 
-    /** No request runs this long, so its node has died, and a repetition may begin anew. */
+    /** No request runs this long. So the node of an older one has died, and a repetition may run again. */
     private static final Duration ABANDONED = Duration.ofMinutes(1);
 
     /** The status of a row without an answer that must not be removed as abandoned. */
@@ -36,16 +36,16 @@ public final class KeptAnswers {
     /** Says whether a request that begins has come before. */
     public sealed interface Begun {
 
-        /** It is the first: {@link #finish} or {@link #forget} must follow. */
+        /** The request is the first with its key. {@link #finish} or {@link #forget} must follow. */
         record First() implements Begun {}
 
-        /** The first one has no answer yet. */
+        /** The first request with this key has no answer yet. */
         record Running() implements Begun {}
 
-        /** The first one has ended without an answer, and may have taken effect. */
+        /** The first request with this key has ended without an answer, and may have taken effect. */
         record Unanswered() implements Begun {}
 
-        /** The first one was another request. */
+        /** The key was used for a different request. */
         record Different() implements Begun {}
 
         record Answered(int status, String body) implements Begun {}
@@ -63,7 +63,7 @@ public final class KeptAnswers {
         this.clock = clock;
     }
 
-    /** @param request all that makes it this request and no other */
+    /** @param request everything that distinguishes this request from others */
     public CompletionStage<Begun> begin(ApiKey key, String idempotencyKey, String request) {
         return begin(key, idempotencyKey, request, null, KEPT);
     }
@@ -133,7 +133,7 @@ public final class KeptAnswers {
         });
     }
 
-    /** Forgets a request that has failed for a passing reason, so that its repetition counts as the first. */
+    /** Forgets a request that has failed for a transient reason, so that its repetition counts as the first. */
     public CompletionStage<Done> forget(ApiKey key, String idempotencyKey) {
         return sql.of(key.requester()).update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
     }

@@ -6,13 +6,13 @@ import java.util.Optional;
 
 /** A scope says what an API key sees. The widest comes first. The API has these words, so they must not change. */
 public enum KeyScope {
-    /** Everything, also the Gateway's admin console. */
+    /** The key sees everything, including the Gateway's admin console. */
     GLOBAL,
     /** The key sees everything of one account. */
     ACCOUNT,
     /** The key sees one tenant and its databases. */
     TENANT,
-    /** Only the branches that it has created of one database. */
+    /** The key sees only the branches that it has created of one database. */
     BRANCHES;
 
     public String word() {

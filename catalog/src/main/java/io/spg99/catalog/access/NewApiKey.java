@@ -1,9 +1,9 @@
 package io.spg99.catalog.access;
 
 /**
- * A key that was just made.
+ * A key that was just created.
  *
- * @param secret what its user sends; it is nowhere else, and cannot be shown again
+ * @param secret what its user sends; it is stored nowhere, and cannot be shown again
  */
 public record NewApiKey(ApiKey key, String secret) {
     @Override

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** Tokens with which other machines become nodes, each of them once. */
+/** Stores the one-time tokens with which other machines join as nodes. */
 public interface NodeTokens {
 
     /** Says whether a token admits a node with certain roles. */
@@ -20,7 +20,7 @@ public interface NodeTokens {
 
         record Expired(Instant at) implements Verdict {}
 
-        /** @param allowed roles that it was made for */
+        /** @param allowed the roles that the token allows */
         record OtherRoles(Set<String> allowed) implements Verdict {}
     }
 
@@ -50,9 +50,9 @@ public interface NodeTokens {
 
     CompletionStage<Done> add(String token, Terms terms);
 
-    /** Changes nothing: the token is as good afterwards. */
+    /** Checks a token without using it up. */
     CompletionStage<Verdict> check(String token, Set<String> roles);
 
-    /** Good for one caller only, however many come at once. */
+    /** Uses a token up. Only one caller succeeds, however many come at once. */
     CompletionStage<Verdict> use(String token, Set<String> roles);
 }

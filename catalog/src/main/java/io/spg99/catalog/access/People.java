@@ -24,7 +24,7 @@ import org.apache.pekko.Done;
 /** The people and CI jobs that have access. They have no rows of their own: their keys name them. */
 public final class People {
 
-    /** A CI job can have thousands of keys. */
+    /** Only this many keys are shown, because a CI job can have thousands. */
     private static final int SHOWN_KEYS = 20;
 
     /** The valid keys from sign-ins that the reader sees. */
@@ -149,7 +149,7 @@ public final class People {
             return new Revoked(row.getLong(1), row.getLong(2));
         };
         Revoked revoked = one(connection, count, valid, now, who.issuer(), who.subject(), now);
-        // The first deletion may wait for a login of the command line, and then does not see the key that this has
+        // The first deletion may wait for a login of the command line, and then misses the key that this login has
         // made.
         for (int pass = 0; pass < 2; pass++) {
             update(connection, "DELETE FROM catalog.api_key" + OF_SUBJECT, who.issuer(), who.subject());

@@ -10,9 +10,9 @@ import java.util.Optional;
  */
 public enum Permission {
     CAN_CREATE_TENANT,
-    /** Also read and rotate the credentials that a database is used with. */
+    /** The key may create databases, and read and rotate their credentials. */
     CAN_CREATE_DB,
-    /** Start, stop, choose a profile, change settings. */
+    /** The key may start and stop databases, choose their profiles, and change their settings. */
     CAN_SCALE,
     CAN_DELETE;
 

@@ -33,7 +33,10 @@ public final class SignIns {
     /** A choice of a grant, or the code for the command line, stays valid this long. */
     public static final Duration STEP_LIMIT = Duration.ofMinutes(5);
 
-    /** Each command of a CI job may sign in, and all jobs of a repository may have one subject. */
+    /**
+     * The limit is high, because each command of a CI job may sign in, and all jobs of a repository may have one
+     * subject.
+     */
     static final int MOST_KEYS = 10_000;
 
     /** A code is useless without the secret of the command that waits for it, so 64 bits are enough. */

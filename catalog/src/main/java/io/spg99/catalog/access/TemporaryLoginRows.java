@@ -46,7 +46,10 @@ public final class TemporaryLoginRows {
     /** A script that asks for a login in a loop must not fill the catalog. All keys of a person or job count as one. */
     public static final int MOST_PER_KEY = 20_000;
 
-    /** So many for one database are never refused, because each run over thousands of databases makes one for each. */
+    /**
+     * This many logins for one database are never refused, because each run over thousands of databases makes one for
+     * each.
+     */
     private static final int ALWAYS_PER_DATABASE = 100;
 
     /** A login is handed out again for this long, so whoever gets it has most of its lifetime left. */
@@ -189,7 +192,10 @@ public final class TemporaryLoginRows {
                 roleId);
     }
 
-    /** Other files can give an OID to a role that was dropped, or to another one. Returns the number of logins. */
+    /**
+     * Ends the logins that name a role's OID, because other files can give that OID to a dropped role or to another
+     * one. Returns the number of logins.
+     */
     public static int endThoseOfRoles(Connection connection, String databaseId) throws SQLException {
         return update(
                 connection, "DELETE FROM catalog.sql_login WHERE database_id = ? AND role_oid IS NOT NULL", databaseId);

@@ -10,7 +10,10 @@ public enum TextVisibility {
     VALUES,
     NO_VALUES;
 
-    /** It stands for a message, because PostgreSQL does not mark the values in one, and a function can raise any text. */
+    /**
+     * This text replaces a whole message, because PostgreSQL does not mark the values in one, and a function can raise
+     * any text.
+     */
     public static final String HIDDEN =
             "the text is hidden, because it can quote rows: use an API key with the SQL access read or owner";
 

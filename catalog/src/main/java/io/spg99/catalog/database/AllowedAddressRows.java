@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** The client addresses that each database allows. They are no state of its actor. */
+/** Stores the client addresses that each database allows. They are not part of its actor's state. */
 public final class AllowedAddressRows {
 
     private final CatalogSql sql;

@@ -12,8 +12,8 @@ import java.util.Optional;
  * A database as it is listed.
  *
  * @param view empty until its actor first wrote one
- * @param deleting its tenant is being deleted
- * @param hidden it is deleted, and its data is kept
+ * @param deleting whether its tenant is being deleted
+ * @param hidden whether it is deleted, and its data is kept
  */
 public record DatabaseRow(
         DatabaseSpec spec,

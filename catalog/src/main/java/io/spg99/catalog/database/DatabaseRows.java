@@ -75,8 +75,8 @@ public final class DatabaseRows {
     }
 
     /**
-     * Enters a database that is about to be created. Fails with {@link CatalogConflict} if the name is taken or the
-     * tenant is gone or going. A branch gets its password.
+     * Adds a database that is about to be created. Fails with {@link CatalogConflict} if the name is taken or the
+     * tenant is deleted or being deleted. A branch gets its password.
      *
      * @param importSource if present, the database has the mark of an unfinished import from its first moment
      */
@@ -91,7 +91,7 @@ public final class DatabaseRows {
         });
     }
 
-    /** Enters a branch. If {@code creator} is a branch key, the branch belongs to it. */
+    /** Adds a branch. If {@code creator} is a branch key, the branch belongs to it. */
     public CompletionStage<Done> addBranch(DatabaseSpec spec, List<String> allowedAddresses, ApiKey creator) {
         return insert(spec, allowedAddresses, connection -> {
             passwords.add(connection, spec);
@@ -102,7 +102,7 @@ public final class DatabaseRows {
     }
 
     /**
-     * Enters a database that a statement or a login creates. If it is a branch, it gets no password of its own. Returns
+     * Adds a database that a statement or a login creates. If it is a branch, it gets no password of its own. Returns
      * the names of the shared roles that the statement should mention.
      */
     public CompletionStage<List<String>> addForSql(

@@ -55,7 +55,7 @@ public final class DatabaseSearch {
 
     /**
      * @param tenantId the one tenant that is asked for; empty for all
-     * @param text     part of {@code tenant/database}, in any case, or a whole ID; empty for all
+     * @param text a part of {@code tenant/database}, in any case, or a whole ID; empty for all
      */
     public record Question(
             Optional<String> tenantId,
@@ -66,7 +66,7 @@ public final class DatabaseSearch {
             int limit,
             long offset) {}
 
-    /** @param states how many there are of each state, whichever was asked for */
+    /** @param states the number of databases in each state, regardless of the filter by state */
     public record Found(List<DatabaseRow> rows, SortedMap<String, Long> states) {
         public Found {
             rows = List.copyOf(rows);
@@ -94,7 +94,7 @@ public final class DatabaseSearch {
         return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> {
             SqlConditions ready = wanted(question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);
             List<DatabaseRow> awake = rows(connection, question, ready, Integer.MAX_VALUE, 0);
-            // The state would not do here, because it can change between the two statements.
+            // A condition on the state would be wrong here, because the state can change between the two statements.
             SqlConditions rest = wanted(question)
                     .and("d.id <> ALL (?)", awake.stream().map(DatabaseRow::id).toList());
             int missing = Math.clamp(question.offset() + question.limit() - awake.size(), 0, question.limit());
@@ -118,7 +118,7 @@ public final class DatabaseSearch {
                         Optional.of(question.text()).filter(text -> !text.isEmpty()));
     }
 
-    /** Sorts nothing but ids: the rows themselves are wide, and only some are wanted. */
+    /** Sorts only the IDs, because the rows are wide, and only some of them are needed. */
     private static List<DatabaseRow> rows(
             Connection connection, Question question, SqlConditions wanted, int limit, long offset)
             throws SQLException {
@@ -143,7 +143,7 @@ public final class DatabaseSearch {
         };
     }
 
-    /** Without a search, the stopped databases are not counted: they are what is left of the tally. */
+    /** Without a search, the stopped databases are not counted. Their number is the tally minus all others. */
     private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
         boolean all = question.text().isEmpty();
         SqlConditions wanted = all ? matching(question).and(ImportRows.MAY_NOT_BE_STOPPED) : matching(question);

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
 /**
- * The deleted databases whose data is kept. Their rows have no name, and so has the row of a deleted tenant that has
+ * The deleted databases whose data is kept. Their rows have no name. Neither has the row of a deleted tenant that has
  * only such databases left. The first view of a deletion hides a row. An undelete begins here, because the catalog
  * keeps names unique and checks the plan.
  */
@@ -63,7 +63,7 @@ public final class DeletedRows {
         return first(connection, select, TEXT, databaseId);
     }
 
-    /** Does what users see of a removal. The caller has locked the tenant. */
+    /** Hides a database, which looks like a removal to users. The caller has locked the tenant. */
     static void hide(Connection connection, String databaseId, Instant now) throws SQLException {
         String hide = "UPDATE catalog.database SET name = NULL WHERE id = ? RETURNING tenant_id";
         String tenantId = one(connection, hide, TEXT, databaseId);

@@ -71,7 +71,7 @@ public final class GroupRows {
         return sql.query(select, DatabaseRow::read, group.number(), afterId, limit);
     }
 
-    /** Records that the group is about to get a database, so that health misses it from then on. */
+    /** Records that the group is about to get a database, so that health expects its Safekeepers from then on. */
     public CompletionStage<Done> use(SafekeeperGroup group) {
         String insert = "INSERT INTO catalog.safekeeper_group VALUES (?, 'ACTIVE') ON CONFLICT DO NOTHING";
         return sql.change(connection -> {

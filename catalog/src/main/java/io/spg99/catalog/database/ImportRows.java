@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 
-/** The marks of unfinished imports. They are no state of a Database actor. */
+/** Stores the marks of unfinished imports. They are not part of a Database actor's state. */
 public final class ImportRows {
 
     /** This condition holds if the row {@code d} of {@code catalog.database} has a mark. */

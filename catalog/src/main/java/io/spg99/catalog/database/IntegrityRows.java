@@ -39,7 +39,7 @@ public final class IntegrityRows {
     /** A node must renew its claims well within this time. */
     public static final Duration CLAIM = Duration.ofMinutes(2);
 
-    /** The most by which the commit of a new database can follow its {@code created_at}, with clocks that differ. */
+    /** The commit of a new database can follow its {@code created_at} by at most this long, even if clocks differ. */
     private static final Duration LATE_COMMITS = Duration.ofMinutes(10);
 
     /** Earlier releases have stored their requests in {@code integrity.requested}. */

@@ -60,7 +60,10 @@ public final class JobRows {
                 WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", time.map(Instant::toString).orElse(""), generation, report, clock.instant(), databaseId);
     }
 
-    /** The jobs count as due. The pause before the next wake is as long as they have been, and at most an hour. */
+    /**
+     * Makes the jobs count as due. The pause before the next wake is as long as they have been due, and at most an
+     * hour.
+     */
     CompletionStage<Done> markUnreadable(String databaseId, int generation, long report) {
         return sql.ofDatabase(databaseId).update("""
                 INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report, saved_at)

@@ -159,7 +159,7 @@ public final class OperationRows {
         update(connection, CANCEL, databaseId);
     }
 
-    /** Cancels what a hidden database's actor does not run itself. */
+    /** Cancels those operations of a hidden database that its actor does not run itself. */
     static void cancelThoseOfOthers(Connection connection, String databaseId) throws SQLException {
         update(connection, CANCEL + " AND sequence IS NULL", databaseId);
     }

@@ -59,7 +59,10 @@ public final class Reconciler {
                 .register(meters);
     }
 
-    /** Runs now and again after each pause, until cancelled: a lost node's databases are noticed while others live on. */
+    /**
+     * Runs now and after each pause, until cancelled. The repetition finds the databases of a lost node while other
+     * nodes keep running.
+     */
     public Cancellable keepRunning(ActorSystem<?> system, Duration pause) {
         AtomicBoolean underWay = new AtomicBoolean();
         return system.scheduler()

@@ -22,7 +22,9 @@ public record UnfinishedImport(
     public static final String FAILED = "failed";
     public static final String INTERRUPTED = "interrupted";
 
-    /** Clients and stored marks have only this end of the source to say that an import follows. */
+    /**
+     * This suffix of the source is the only sign, for clients and in stored marks, that an import follows its source.
+     */
     static final String FOLLOW_SUFFIX = " (--follow)";
 
     /** Returns whether the import was begun with {@code --follow}, and so may have changed its source. */

@@ -60,14 +60,14 @@ public final class LoginDirectory implements TenantDirectory, LoginCache {
     private static final String VISITORS = " A role with CREATEDB needs no GRANT, unless it has CREATEROLE, is a member"
             + " of a role, or its own database refuses an address that \"postgres\" allows.";
 
-    /** A question has this time if no later login may use its answer. */
+    /** A query gets this time if no later login may use its answer. */
     private static final Instant VOID = Instant.MIN;
 
     /** A tenant as the catalog had it at a time. */
     private record Known(Tenant tenant, Instant since) {}
 
     /**
-     * The last question about a login. All logins share it until it is answered, and a moment longer.
+     * The last query for a login. All logins share it until it is answered, and a moment longer.
      *
      * @param known the last answer, which serves if the catalog gives none
      */
@@ -234,7 +234,10 @@ public final class LoginDirectory implements TenantDirectory, LoginCache {
                 .exceptionally(failure -> last);
     }
 
-    /** If this node has written meanwhile, the question is gone and the answer is dropped, because it may be older. */
+    /**
+     * If this node has written meanwhile, the query was removed. Its answer is then dropped, because it may be
+     * outdated.
+     */
     private void answered(Login login, Kept question, Optional<Known> known) {
         synchronized (kept) {
             cacheOf(login).replace(login, question, new Kept(question.answer(), question.asked(), known));
@@ -269,7 +272,7 @@ public final class LoginDirectory implements TenantDirectory, LoginCache {
     private CompletionStage<Optional<Tenant>> load(Login login) {
         Optional<String> id = login.temporaryId();
         if (id.isPresent()) {
-            // A tenant gets no more turns by making more logins.
+            // The queue is chosen by tenant, so a tenant gets no more turns by making more logins.
             return sql.ofTenant(TenantDirectory.holderOf(login.user(), "").tenant())
                     .transaction(connection ->
                             TemporaryLoginQuery.find(connection, id.get(), login.user(), clock.instant()));

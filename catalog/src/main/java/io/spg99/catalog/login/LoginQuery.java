@@ -23,11 +23,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds whom a login means. One query serves every kind of user, so its duration does not tell which users exist.
- * {@link LoginRules} chooses among its rows.
+ * Finds the user that a login names. One query serves every kind of user, so its duration does not tell which users
+ * exist. {@link LoginRules} chooses among its rows.
  *
  * <p>Roles of several tenants may have one name. With the tenant's user, as in {@code reader.tnt_…}, it is unique.
- * Without it, the tenant counts whose role has first logged in that way, or else the oldest role.
+ * Without it, the name means the role of the tenant that has first logged in that way, or else the oldest role.
  */
 final class LoginQuery {
 

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An entry has what the audit log records about one request. It has no time, so that equal requests have equal entries.
+ * Holds what the audit log records about one request. It has no time, so that equal requests have equal entries.
  *
- * @param readers   the narrowest scope of a key that may read it
+ * @param readers the narrowest scope of a key that may read it
  * @param anonymous whether the caller showed no valid key, token or secret
- * @param tenantId  empty if the request itself made the tenant, or named it in its body
- * @param tenant    its name; it may be its id if {@code tenantId} is empty
+ * @param tenantId empty if the request itself made the tenant, or named it in its body
+ * @param tenant its name; it may be its id if {@code tenantId} is empty
  */
 public record AuditEntry(
         KeyScope readers, boolean anonymous, Optional<String> tenantId, Optional<String> tenant, Body body) {

@@ -24,16 +24,16 @@ import org.apache.pekko.Done;
 /** Stores the newest {@link #KEPT} events of the databases, in their order. */
 public final class EventRows {
 
-    /** Some days of a busy installation; tens of MB. */
+    /** This many events cover some days of a busy installation, and take tens of MB. */
     static final long KEPT = 100_000;
 
     /** This advisory lock makes events visible in the order of their numbers. Its key is "spg99evt" in ASCII. */
     private static final long LOCK = 0x7370673939657674L;
 
     /**
-     * @param tenantId whose it is; empty if nobody's, or no longer known
-     * @param kind     as in {@code json}
-     * @param json     as it is sent
+     * @param tenantId the event's tenant; empty if it has none, or if that is no longer known
+     * @param kind the same as in {@code json}
+     * @param json the event as it is sent
      */
     public record Row(long id, Optional<String> tenantId, String kind, String json) {}
 
@@ -80,7 +80,7 @@ public final class EventRows {
         update(connection, "DELETE FROM catalog.event WHERE id <= (SELECT max(id) FROM catalog.event) - ?", KEPT);
     }
 
-    /** Number of the newest; zero if there is none. */
+    /** Returns the number of the newest event, or zero if there is none. */
     public CompletionStage<Long> last() {
         return sql.one("SELECT coalesce(max(id), 0) FROM catalog.event", NUMBER);
     }
@@ -111,10 +111,10 @@ public final class EventRows {
     }
 
     /**
-     * Which events are asked for; what is empty does not matter.
+     * Selects events. An empty part selects all.
      *
-     * @param tenantId the one tenant that may be seen
-     * @param tenant   its name, and the database's, as the event has them
+     * @param tenantId the one tenant that the caller may see
+     * @param tenant the tenant's name as the event has it; the same goes for the database's name
      */
     public record Filter(
             Optional<String> tenantId, List<String> kinds, Optional<String> tenant, Optional<String> database) {}

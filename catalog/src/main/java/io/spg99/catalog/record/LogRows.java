@@ -69,7 +69,7 @@ public final class LogRows {
 
     private List<Waiting> waiting = new ArrayList<>();
 
-    /** Lines that did not find room, by database; only of those that have some there. */
+    /** The number of lines that were dropped for lack of room, by database. */
     private Map<String, Long> dropped = new HashMap<>();
 
     private boolean writing;
@@ -162,7 +162,7 @@ public final class LogRows {
         update(connection, "DELETE FROM catalog.log_line WHERE id <= (SELECT max(id) FROM catalog.log_line) - ?", KEPT);
     }
 
-    /** A search sees only what is shown, because its hits would otherwise spell out a hidden value. */
+    /** A search sees only the shown text, because its hits would otherwise reveal a hidden value. */
     private static String select(TextVisibility sight) {
         return "SELECT id, at, severity, code, process, message FROM "
                 + (sight == TextVisibility.VALUES ? "catalog.log_line" : WITHOUT_VALUES);

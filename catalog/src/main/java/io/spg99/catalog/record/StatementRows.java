@@ -53,10 +53,10 @@ public final class StatementRows {
             JOIN catalog.statement USING (database_id, query_id) WHERE ? OR %s
             ORDER BY p.total_ms DESC, query_id LIMIT ?""".formatted(OF_CLIENT);
 
-    /** @param until is not a part of it */
+    /** @param until the end of the period, exclusive */
     public record Period(Instant since, Instant until) {}
 
-    /** @param firstAt since when it is counted */
+    /** @param firstAt the time since which the statement is counted */
     public record Row(StatementFigures figures, Instant firstAt, Instant lastAt) {}
 
     private final CatalogSql sql;

@@ -108,7 +108,7 @@ public record NewRoles(
                 databaseId);
     }
 
-    /** A role must not leave its own roles in a database that somebody else creates under the same name. */
+    /** Passes on a dropped database's roles, but not to a database that somebody else creates under the same name. */
     private void inherit(Connection connection, DatabaseSpec database, Map<String, String> ids) throws SQLException {
         Optional<Predecessor> dropped = first(
                         connection,

@@ -42,7 +42,10 @@ import org.apache.pekko.Done;
 /** The shared roles of each database, and the changes that the databases' agents report. */
 public final class SharedRoleRows {
 
-    /** Of the roles that other databases have shared, {@code postgres} lists so many. Their databases have them all. */
+    /**
+     * {@code postgres} lists at most this many of the roles that other databases have shared. Their own databases have
+     * them all.
+     */
     private static final int MOST_LISTED = 2000;
 
     /** The condition that the database {@code d} shares all its roles while it has {@code shared_roles}. */
@@ -466,8 +469,8 @@ public final class SharedRoleRows {
     }
 
     /**
-     * Returns whether a shared role that the database lacks has this name. Its server knows best about those that it
-     * has.
+     * Returns whether a shared role that the database lacks has this name. The database's server checks the roles that
+     * it has.
      */
     public CompletionStage<Boolean> isNameTakenElsewhere(DatabaseSpec database, String name) {
         return sql.ofTenant(database.tenantId())

@@ -15,7 +15,7 @@ public enum StoredFormat {
      */
     V17(17, "reads-format-17", 23),
 
-    /** A node without it would drop the settings that keep a copy apart from its original. */
+    /** A node without this format would drop the settings that keep a copy apart from its original. */
     V18(18, "reads-format-18", 24);
 
     private final int number;

@@ -86,7 +86,7 @@ public record SealedColumn(String table, String column, List<String> primaryKey,
             }
             return last;
         };
-        // Below deadlock_timeout, so that in a deadlock this transaction fails and not a user's.
+        // The timeout is below deadlock_timeout, so that in a deadlock this transaction fails and not a user's.
         update(connection, "SET LOCAL lock_timeout = '500ms'");
         return scan(connection, FETCH, select, resealAll, after.toArray());
     }

@@ -19,7 +19,7 @@ public final class Secrets {
         this.random = random;
     }
 
-    /** 128 random bits as lower-case hexadecimal digits; also the form of a timeline id. */
+    /** Returns 128 random bits as lower-case hexadecimal digits, which is also the form of a timeline ID. */
     public String id() {
         return java.util.HexFormat.of().formatHex(bytes(16));
     }
@@ -29,19 +29,21 @@ public final class Secrets {
         return new Credentials(pgUser(), password());
     }
 
-    /** {@code tnt_} and 10 characters: about 51 bits, made unique by the catalog. */
+    /**
+     * Returns {@code tnt_} and 10 characters, which are about 51 bits. The catalog makes sure that the name is unique.
+     */
     String pgUser() {
         StringBuilder name = new StringBuilder("tnt_");
         random.ints(10, 0, USER_ALPHABET.length()).forEach(i -> name.append(USER_ALPHABET.charAt(i)));
         return name.toString();
     }
 
-    /** 32 URL-safe characters: 192 bits. */
+    /** Returns 32 URL-safe characters, which are 192 bits. */
     public String password() {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes(24));
     }
 
-    /** {@code spg99_} and 256 bits. */
+    /** Returns {@code spg99_} and 256 random bits. */
     public String apiKey() {
         return API_KEY_PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes(32));
     }

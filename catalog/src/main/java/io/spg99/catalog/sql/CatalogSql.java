@@ -20,8 +20,8 @@ import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs transactions on threads of its own, as many as there are connections; what waits for them is bounded. Tenants
- * take turns, so a caller says with {@link #of} or its like for whom it asks. All other requests count as one tenant.
+ * Runs transactions on its own threads, one for each connection, with a bounded queue. Tenants take turns, so a caller
+ * names its tenant with {@link #of} or a similar method. All other requests count as one tenant.
  */
 public final class CatalogSql implements AutoCloseable {
 
@@ -121,9 +121,9 @@ public final class CatalogSql implements AutoCloseable {
     }
 
     /**
-     * Runs one transaction. The stage fails with what {@code work} threw if that is a {@link RuntimeException}, else with
-     * {@link CatalogUnavailable}. {@code work} may run more than once: if the server goes before the commit, the next connection is
-     * waited for.
+     * Runs one transaction. The stage fails with what {@code work} threw if that is a {@link RuntimeException}, and
+     * otherwise with {@link CatalogUnavailable}. {@code work} may run more than once: if the server is lost before the
+     * commit, it runs again on the next connection.
      */
     public <T> CompletionStage<T> transaction(Work<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -148,7 +148,10 @@ public final class CatalogSql implements AutoCloseable {
         });
     }
 
-    /** Runs {@link Queries#update} as a transaction of its own. The next methods do so for their namesakes. */
+    /**
+     * Runs {@link Queries#update} as a transaction of its own. The next methods do the same for the methods of {@link
+     * Queries} with their names.
+     */
     public CompletionStage<Done> update(String text, @Nullable Object... values) {
         return change(connection -> Queries.update(connection, text, values));
     }

@@ -58,7 +58,7 @@ public final class ClockRow {
         });
     }
 
-    /** Such a release has noted no time, but its heartbeat tells when it last ran. */
+    /** An earlier release has noted no time, but its heartbeat tells when it last ran. */
     private static DeletionTime ofEarlierRelease(Connection connection, Instant now) throws SQLException {
         String select = "SELECT at FROM catalog.usage_writer ORDER BY at DESC LIMIT 1";
         return DeletionTime.of(

@@ -13,15 +13,15 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Connections to the PostgreSQL of journal and catalog for a connection pool, which would be told at once that there is nobody and
- * then wait longer and longer before it looks again. This one looks again all the time, and so there is a connection as soon as
- * the server is back. Made by the pools, by its name.
+ * Gives a connection pool its connections to the PostgreSQL of the journal and the catalog. It retries constantly, so
+ * there is a connection as soon as the server is back. A pool that got the failure at once would back off for longer
+ * and longer instead. The pools create this class by its name.
  */
 public final class PatientDataSource extends PGSimpleDataSource {
 
     private static final long serialVersionUID = 1;
 
-    /** The pool tries again after that: it only bounds the wait of one thread, which the pool has for this purpose. */
+    /** The pool tries again after this time. It only bounds the wait of the pool's thread for new connections. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** The limit of the login and of each answer, unless the URL has one. */
@@ -29,7 +29,10 @@ public final class PatientDataSource extends PGSimpleDataSource {
 
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /** True if the server is away, starts, stops, or went while it was asked: the same may work in a moment. */
+    /**
+     * Returns true if the server is unavailable, starting or stopping, or was lost during the request. A retry may then
+     * succeed.
+     */
     public static boolean isAway(SQLException e) {
         String state = e.getSQLState();
         return panicIn(e).isPresent()

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A part of a list.
+ * A page of a list.
  *
- * @param total how many there are in all
+ * @param total the number of items in the whole list
  */
 public record RowPage<T>(List<T> items, long total) {
     public RowPage {

@@ -11,8 +11,9 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * Writes things of one kind, in their order: while one transaction is under way the next one gathers, so that hundreds at once take
- * little more than one. What the catalog does not take spoils nothing but itself: those of its batch are written one by one.
+ * Writes items of one kind in order, in batches. While one transaction runs, the next batch collects, so hundreds of
+ * items take little longer than one. If the catalog refuses a batch, its items are written one by one, so that only the
+ * bad item fails.
  */
 public final class WriteBatches<T> {
 
@@ -34,7 +35,7 @@ public final class WriteBatches<T> {
 
     private final Deque<Item<T>> waiting = new ArrayDeque<>();
 
-    /** The first so many are written one by one. */
+    /** This many items at the head of the queue are written one by one. */
     private int alone;
 
     private boolean writing;
@@ -44,7 +45,7 @@ public final class WriteBatches<T> {
         this.writer = writer;
     }
 
-    /** Completes when it is written; fails as {@link CatalogSql#transaction} does. */
+    /** Completes when the item is written, and fails as {@link CatalogSql#transaction} does. */
     public CompletionStage<Done> add(T value) {
         Item<T> item = new Item<>(value, new CompletableFuture<>());
         synchronized (this) {

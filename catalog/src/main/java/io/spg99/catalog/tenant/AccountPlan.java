@@ -18,10 +18,10 @@ public enum AccountPlan {
     /** This plan has no limits. */
     STANDARD_PAYG(Optional.empty());
 
-    /** @param cuHours of all databases together, as {@code egressBytes} is */
+    /** @param cuHours the limit for all databases together, as is {@code egressBytes} */
     public record Limits(int tenants, int databases, double cuHours, long egressBytes) {}
 
-    @SuppressWarnings("ImmutableEnumChecker") // of a record of numbers
+    @SuppressWarnings("ImmutableEnumChecker") // The Optional holds an immutable record.
     private final Optional<Limits> limits;
 
     AccountPlan(Optional<Limits> limits) {

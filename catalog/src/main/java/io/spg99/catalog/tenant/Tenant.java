@@ -5,6 +5,6 @@ import java.time.Instant;
 /**
  * A tenant as it is listed.
  *
- * @param deleting its databases are being deleted, and it goes with the last of them
+ * @param deleting whether its databases are being deleted; the tenant is removed with the last of them
  */
 public record Tenant(String id, String name, String pgUser, boolean deleting, Instant createdAt) {}

@@ -143,7 +143,7 @@ public final class TenantRows {
     }
 
     /**
-     * Gives a new password; the old one is void for new logins. Returns empty if there is no such tenant.
+     * Replaces the password, so that new logins cannot use the old one. Returns empty if there is no such tenant.
      *
      * <p>The salt stays, because the verifiers of the tenant's branches share it. A new salt would add nothing to a
      * password of 192 random bits.
@@ -170,10 +170,10 @@ public final class TenantRows {
     }
 
     /**
-     * Removes a tenant without databases, or marks one that has some: nobody can log in to it or add a database any longer,
-     * and it goes with the last database. Repeating it is harmless.
+     * Removes a tenant without databases, or marks one that has some. Nobody can log in to a marked tenant or add a
+     * database, and it is removed with its last database. Repeating it is harmless.
      *
-     * @return ids of the databases that must be deleted now
+     * @return the IDs of the databases that must be deleted now
      */
     public CompletionStage<List<String>> delete(String tenantId, boolean cascade) {
         return logins.transaction(sql.ofTenant(tenantId), connection -> {

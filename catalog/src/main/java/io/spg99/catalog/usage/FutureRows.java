@@ -14,7 +14,7 @@ import java.util.List;
  * from which data expires, because the clock may be behind now.
  */
 final class FutureRows {
-    /** Each takes the present, and the latest time that can be right. */
+    /** Each statement takes the present time, and the latest time that can be right. */
     private static final List<String> CORRECTIONS = List.of(
             "UPDATE catalog.usage_writer SET at = ? WHERE at > ?",
             "UPDATE catalog.integrity SET (due_at, checked_at) = (SELECT at, at FROM (SELECT ?::timestamptz AS at) now) WHERE checked_at > ?",

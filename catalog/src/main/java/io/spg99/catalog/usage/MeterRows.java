@@ -36,7 +36,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
-/** Measurements: steps of 10 seconds for a day, and of a minute for 30 days; and wakes. Usage, as it comes in. */
+/**
+ * Stores the databases' measurements and wakes, and takes their usage as it arrives. Measurements are kept in steps of
+ * 10 seconds for a day, and of a minute for 30 days.
+ */
 public final class MeterRows implements MeterStore {
 
     private static final int MINUTE = 60;
@@ -156,7 +159,7 @@ public final class MeterRows implements MeterStore {
                         forget(connection, "sample WHERE step = 10 AND at < ?", time.ago(Resolution.FINE_KEPT));
                         forget(connection, "sample WHERE step = 60 AND at < ?", time.ago(Resolution.LONGEST));
                         forget(connection, "wake WHERE at < ?", time.ago(Resolution.LONGEST));
-                        // Whoever has not written for a day is gone: nothing of his is sent again.
+                        // A node that has not written for a day is gone, and sends none of its batches again.
                         forget(connection, "usage_writer WHERE at < ?", time.ago(Duration.ofDays(1)));
                         futureRows.correct(connection, clock.instant());
                         UsageRows.noteStored(connection, now);
@@ -177,13 +180,13 @@ public final class MeterRows implements MeterStore {
         return usage.exhausted();
     }
 
-    /** @param at beginning of the step */
+    /** @param at the beginning of the step */
     public record Point(Instant at, Sample sample) {}
 
     /** @param phases in seconds */
     public record Wake(Instant at, JsonNode phases) {}
 
-    /** Steps in which it was awake, in order. */
+    /** Returns the steps in which the database was awake, in order. */
     public CompletionStage<List<Point>> points(String databaseId, Resolution resolution, Instant from, Instant to) {
         double step = (double) resolution.step().toSeconds();
         int source = Math.toIntExact(resolution.source().toSeconds());

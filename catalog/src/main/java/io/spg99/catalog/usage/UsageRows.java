@@ -81,7 +81,7 @@ public final class UsageRows {
             WHERE u.cu_seconds > 0 OR u.sent_bytes > 0
             GROUP BY 1 ORDER BY 1""".formatted(CU_HOURS, SENT, REPORTED, IN_PERIOD);
 
-    /** Columns only grow by what is new: a database that sleeps, and one that does not change, add no rows. */
+    /** Only changed sizes are stored, so a database that sleeps or does not change adds no rows. */
     private static final String NOTE_STORED = """
             INSERT INTO catalog.usage AS old (database_id, hour, stored_bytes, history_bytes)
             SELECT now.id, ?, now.bytes, now.history
@@ -107,7 +107,7 @@ public final class UsageRows {
         this.clock = clock;
     }
 
-    /** A database is about to be created. */
+    /** Records that a database is about to be created. */
     public static void begin(Connection connection, DatabaseSpec spec, Instant now) throws SQLException {
         String insert = "INSERT INTO catalog.metered (id, tenant_id, tenant, name, created_at) VALUES (?, ?, ?, ?, ?)";
         updateUnique(
@@ -126,7 +126,7 @@ public final class UsageRows {
         update(connection, "UPDATE catalog.metered SET name = ? WHERE id = ?", name, databaseId);
     }
 
-    /** A database is gone: it stores nothing any more. */
+    /** Records that a database is gone, and stores nothing any more. */
     public static void end(Connection connection, String databaseId, Instant now) throws SQLException {
         update(connection, "UPDATE catalog.metered SET deleted_at = ? WHERE id = ?", now, databaseId);
         update(connection, """
@@ -162,7 +162,7 @@ public final class UsageRows {
         }
     }
 
-    /** The first moment of the month that it is now. */
+    /** Returns the first moment of the current month. */
     public Instant month() {
         return clock.instant()
                 .atOffset(ZoneOffset.UTC)
@@ -171,7 +171,7 @@ public final class UsageRows {
                 .toInstant();
     }
 
-    /** Looks whether what the plan allows is used up. */
+    /** Checks whether the plan's allowance is used up. */
     CompletionStage<Done> look() {
         String sum = "SELECT " + CU_HOURS + ", " + SENT + " FROM catalog.usage u WHERE u.hour >= ?";
         return sql.change(connection -> {
@@ -187,16 +187,16 @@ public final class UsageRows {
         return exhausted;
     }
 
-    /** Holds here at once, on other nodes within a minute. */
+    /** Changes the plan. The change applies on this node at once, and on other nodes within a minute. */
     public CompletionStage<Done> choose(AccountPlan plan) {
         return sql.update("UPDATE catalog.account SET plan = ? WHERE id = ?", plan.word(), Account.ONLY)
                 .thenCompose(done -> look());
     }
 
     /**
-     * @param storedBytes     at the end of the time that was asked for
-     * @param storedByteHours over all of it
-     * @param historyBytes    the part of {@code storedBytes} that only the history needs
+     * @param storedBytes the size at the end of the requested period
+     * @param storedByteHours the sum over the whole period
+     * @param historyBytes the part of {@code storedBytes} that only the history needs
      */
     public record OfDatabase(
             String id,
@@ -213,8 +213,8 @@ public final class UsageRows {
     public record OfTime(Instant since, double cuHours, long egressBytes) {}
 
     /**
-     * @param databases who used most comes first
-     * @param times     hours, or days where there would be many
+     * @param databases the one that has used most comes first
+     * @param times hours, or days if the period is long
      */
     public record Usage(List<OfDatabase> databases, List<OfTime> times) {
         public Usage {
@@ -223,12 +223,12 @@ public final class UsageRows {
         }
     }
 
-    /** More hours than that are shown as days. */
+    /** A longer period is shown in days instead of hours. */
     private static final Duration HOURS_SHOWN = Duration.ofDays(2);
 
     /**
-     * @param tenantId the one that may be seen; empty for all
-     * @param from     whole hours, as {@code to} is
+     * @param tenantId the one tenant that the caller may see; empty for all
+     * @param from a whole hour, as is {@code to}
      */
     public CompletionStage<Usage> read(Optional<String> tenantId, Instant from, Instant to) {
         String unit = Duration.between(from, to).compareTo(HOURS_SHOWN) > 0 ? "day" : "hour";

@@ -1,4 +1,7 @@
 package io.spg99.gateway;
 
-/** Marker: serialized with Jackson CBOR. Class names are wire format: do not rename or move such a record. */
+/**
+ * Marks a record that is serialized with Jackson CBOR. Its class name is part of the format, so do not rename or move
+ * it.
+ */
 public interface GatewayMessage {}

@@ -1,4 +1,8 @@
-/** The Gateway: one TLS endpoint for every database. It depends only on interfaces that other modules implement. */
+/**
+ * The Gateway, which is the one TLS endpoint for every database. It reaches the rest of the platform only through
+ * interfaces that other modules implement. This package itself holds only the marker of its messages, and
+ * {@code gateway.server} starts it.
+ */
 @NullMarked
 package io.spg99.gateway;
 

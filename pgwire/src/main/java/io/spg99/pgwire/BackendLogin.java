@@ -6,18 +6,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The messages of a backend between StartupMessage and the first ReadyForQuery. What the client is to see of them
- * (ParameterStatus, notices, ReadyForQuery) is collected; the rest is between the Gateway and the backend.
+ * Reads a backend's messages between StartupMessage and the first ReadyForQuery. It collects those that the client
+ * gets: ParameterStatus, notices and ReadyForQuery. The others concern only the Gateway.
  */
 public final class BackendLogin {
 
-    /** What a backend tells at login is far below this. */
+    /** A backend's messages at the login are far smaller than this. */
     private static final int MAX_MESSAGE = 65_536;
 
     private static final int MAX_COLLECTED = 262_144;
 
     private final FrameDecoder frames = new FrameDecoder(MAX_MESSAGE);
-    /** A parameter that the client is not to see. */
+    /** The name of a parameter that the client must not see. */
     private final String hidden;
 
     private String hiddenValue = "";
@@ -29,7 +29,7 @@ public final class BackendLogin {
         this.hidden = hidden;
     }
 
-    /** Value of the parameter that is kept from the client; empty if the backend has told none. */
+    /** Returns the value of the parameter that is kept from the client, or empty if the backend has sent none. */
     public String hiddenValue() {
         return hiddenValue;
     }
@@ -46,7 +46,7 @@ public final class BackendLogin {
         INSTANCE
     }
 
-    /** The first ReadyForQuery was there. The key is for cancel requests. */
+    /** The first ReadyForQuery has arrived. The key is for cancel requests. */
     public record LoggedIn(int processId, int secretKey) implements Step {
         @Override
         public String toString() {
@@ -57,10 +57,10 @@ public final class BackendLogin {
     /** The backend refused. */
     public record Refused(SqlError error) implements Step {}
 
-    /** The backend speaks something else, or wants a proof the Gateway does not have. */
+    /** The backend violates the protocol, or asks for an authentication method that the Gateway lacks. */
     public record Unexpected(String what) implements Step {}
 
-    /** The parameters among what was collected for the client; consumes nothing. */
+    /** Returns the parameters among the messages that were collected for the client. It consumes nothing. */
     public static Map<String, String> parameters(ByteBuf collected) {
         Map<String, String> parameters = new TreeMap<>();
         ByteBuf in = collected.duplicate();

@@ -11,7 +11,9 @@ import java.util.Optional;
 /** A message from a server to its client, for code that is a client of the Gateway. */
 public sealed interface BackendMessage {
 
-    /** @param data of SASL, which is ASCII; empty where the kind has none */
+    /**
+     * @param data the SASL data, which is ASCII; empty if the kind has none
+     */
     record Authentication(Kind kind, String data) implements BackendMessage {
         public enum Kind {
             OK,
@@ -23,7 +25,7 @@ public sealed interface BackendMessage {
         }
     }
 
-    /** For cancel requests. */
+    /** The key for cancel requests. */
     record Key(int processId, int secret) implements BackendMessage {
         @Override
         public String toString() {
@@ -31,7 +33,10 @@ public sealed interface BackendMessage {
         }
     }
 
-    /** @param table oid, 0 for what is no column of a table; {@code column} is its number there */
+    /**
+     * @param table the table's OID, or 0 if the field is no column of a table; {@code column} is its number in that
+     *     table
+     */
     record Field(String name, int table, int column, int type, int typeSize, int typeModifier) {}
 
     record Fields(List<Field> fields) implements BackendMessage {}
@@ -64,15 +69,15 @@ public sealed interface BackendMessage {
     record Ready(byte status) implements BackendMessage {}
 
     enum Bare implements BackendMessage {
-        /** There are more rows than were asked for. */
+        /** The portal has more rows than were asked for. */
         SUSPENDED,
-        /** There was nothing in the text. */
+        /** The query's text was empty. */
         EMPTY_QUERY,
-        /** A statement without rows. */
+        /** The statement returns no rows. */
         NO_DATA,
-        /** The server waits for data. */
+        /** The server waits for the data of a COPY. */
         COPY_IN,
-        /** Data come outside of any row. */
+        /** The server sends the data of a COPY. */
         COPY_OUT,
         /** A message that a client may ignore. */
         OTHER
@@ -120,7 +125,7 @@ public sealed interface BackendMessage {
             int type = body.readInt();
             int size = body.readShort();
             int modifier = body.readInt();
-            body.skipBytes(Short.BYTES); // the format: as it was asked for
+            body.skipBytes(Short.BYTES); // the format, which the client has chosen
             fields.add(new Field(name, table, column, type, size, modifier));
         }
         return new Fields(fields);

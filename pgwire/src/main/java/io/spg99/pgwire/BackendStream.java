@@ -11,35 +11,38 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the messages of a backend on their way to the client without copying bodies. Only a message that may have to
- * be kept from the client (an error, a notice), one that is looked at (a parameter's status), and a header cut in two, is
- * held until enough of it is there. Answers to what the Gateway itself has put in are cut out.
+ * Passes a backend's messages to the client without copying their bodies. It buffers only a split header and the
+ * messages that it must inspect, such as errors, notices and ParameterStatus. It removes the answers to the Gateway's
+ * own requests.
  */
 public final class BackendStream {
 
     /** What the bytes so far mean for the session. */
     public enum Verdict {
         GO_ON,
-        /** The backend said FATAL and that was passed on: it closes, and nothing is to be added. */
+        /**
+         * The backend has sent FATAL, and the client has got it. The backend closes next, and the Gateway must add
+         * nothing.
+         */
         FATAL_PASSED,
         /**
-         * The backend said FATAL while nothing was asked of it, and that was withheld: the session goes on with another
-         * one. Had the client seen it, it would take it for the answer to what it asks next.
+         * The backend has sent FATAL while it was idle, and the session continues with another backend. The error was
+         * withheld, because the client would read it as the answer to its next request.
          */
         ENDED_IDLE,
-        /** A commit's outcome is unknown; what the backend said about it was withheld. */
+        /** The outcome of a commit is unknown. The backend's message about it was withheld. */
         COMMIT_UNKNOWN,
-        /** Not the protocol. */
+        /** The bytes violate the protocol. */
         MALFORMED
     }
 
     /**
-     * Bytes of an error or notice looked at. PostgreSQL's notice of a broken quorum wait is some hundred bytes long, and
-     * severity and code come first in every one.
+     * The most bytes of an error or a notice that are inspected. PostgreSQL's notice of an interrupted quorum wait has
+     * a few hundred bytes, and the severity and the code always come first.
      */
     private static final int INSPECT_BYTES = 2_048;
 
-    /** Bytes looked at of a description of a statement. */
+    /** The most bytes of a statement's description that are inspected. */
     private static final int DESCRIPTION_BYTES = 65_536;
 
     private static final long PRIME = 0x100000001b3L;
@@ -50,10 +53,12 @@ public final class BackendStream {
     /** The OID, length and modifier of a column's type, which follow its origin. */
     private static final int TYPE_BYTES = 4 + 2 + 4;
 
-    /** Longest tag looked for in CommandComplete, header included. */
+    /** The size of the longest CommandComplete that is looked for, including its header. */
     private static final int TAG_BYTES = 20;
 
-    /** Bytes of a parameter's status; a longer one is not the protocol. The report of a session has up to 1 MiB. */
+    /**
+     * The most bytes of a ParameterStatus. A longer one counts as malformed. The report of a session has up to 1 MiB.
+     */
     private static final int MAX_PARAMETER = 4 << 20;
 
     private static final byte[] DISCARD_ALL = "DISCARD ALL\0".getBytes(StandardCharsets.US_ASCII);
@@ -62,19 +67,19 @@ public final class BackendStream {
     /** Function named in field R of the warning "canceling the wait for synchronous replication ...". */
     private static final String QUORUM_WAIT = "SyncRepWaitForLSN";
 
-    /** What the session wants to know of the messages. */
+    /** Tells the session what the messages mean for it. */
     public interface Listener {
         /**
-         * A parameter that PostgreSQL reports has another value.
+         * A parameter that PostgreSQL reports has changed.
          *
-         * @return whether the client is to know
+         * @return whether the client gets the message
          */
         boolean parameter(String name, String value);
 
         /** DISCARD ALL or DEALLOCATE ALL has run: no prepared statement is left. */
         void statementsGone();
 
-        /** Should the backend end now, between transactions: the session can go on with another one. */
+        /** Whether the session can continue with another backend if this one ends now, between transactions. */
         boolean outlivesBackend();
 
         /** Returns the process ID that the client gets in a notification from this process. */
@@ -88,14 +93,14 @@ public final class BackendStream {
     private final Listener listener;
     private @Nullable ByteBuf held;
     private int remaining;
-    /** The message under way is kept from the client. */
+    /** Whether the current message is kept from the client. */
     private boolean cutting;
 
     private Verdict verdict = Verdict.GO_ON;
-    /** Of the last ReadyForQuery; zero before the first. */
+    /** The transaction status of the last ReadyForQuery; zero before the first. */
     private byte status;
 
-    /** What replaces the message under way; written before it. */
+    /** The error that replaces the current message. */
     private @Nullable SqlError replacement;
 
     public BackendStream(RequestTracker tracker, ResponseQueue responses, Listener listener) {
@@ -114,7 +119,7 @@ public final class BackendStream {
         status = Protocol.STATUS_IDLE;
     }
 
-    /** Nothing of a message is under way: the next byte begins one. */
+    /** Whether the next byte begins a message. */
     public boolean atBoundary() {
         return remaining == 0 && held == null;
     }
@@ -123,7 +128,7 @@ public final class BackendStream {
         return verdict;
     }
 
-    /** True if the client has a message in part: nothing of our own may be put in. */
+    /** Whether the client has only a part of a message, so that the Gateway must not insert one of its own. */
     public boolean midMessage() {
         return remaining > 0;
     }
@@ -131,17 +136,18 @@ public final class BackendStream {
     /**
      * Takes over the buffer.
      *
-     * @return the bytes for the client, perhaps none; owned by the caller. Ask for the verdict afterwards
+     * @return the bytes for the client, which may be none. The caller owns them, and must ask for the verdict
+     *     afterwards
      */
     public ByteBuf feed(ByteBuf in, ByteBufAllocator allocator) {
         ByteBuf buffer = merge(in, allocator);
         if (verdict == Verdict.ENDED_IDLE) {
-            // That was the backend before.
+            // That verdict concerned the previous backend.
             verdict = Verdict.GO_ON;
         }
         int end = buffer.writerIndex();
         int index = buffer.readerIndex();
-        // What the client is to see: the buffer as it is, as long as nothing was cut out of it.
+        // The client gets the buffer itself, unless something is removed from it.
         ByteBuf out = null;
         int from = index;
         while (index < end) {
@@ -203,7 +209,7 @@ public final class BackendStream {
         return out;
     }
 
-    /** Frees what is held; the stream is of no more use. */
+    /** Frees the buffered bytes. The stream must not be used afterwards. */
     public void release() {
         if (held != null) {
             held.release();
@@ -228,7 +234,7 @@ public final class BackendStream {
         }
     }
 
-    /** How much of a message must be there before it is passed on. */
+    /** Returns how many bytes of a message must have arrived before it is passed on. */
     private int neededBytes(byte type, int length) {
         return switch (type) {
             case Protocol.ERROR_RESPONSE, Protocol.NOTICE_RESPONSE -> Math.min(length + 1, INSPECT_BYTES);
@@ -307,7 +313,7 @@ public final class BackendStream {
     }
 
     private void onComplete(ByteBuf buffer, int index, int length) {
-        // Most tags begin otherwise.
+        // Most tags begin with another letter.
         if (length > Integer.BYTES && buffer.getByte(index + HEADER_BYTES) == 'D') {
             int bytes = length - Integer.BYTES;
             if (is(DISCARD_ALL, buffer, index + HEADER_BYTES, bytes)
@@ -345,7 +351,7 @@ public final class BackendStream {
         return !listener.parameter(name.get(), value.get());
     }
 
-    /** Reads a zero-terminated string; bytes beyond ASCII stay what they are. */
+    /** Reads a zero-terminated string, and keeps bytes beyond ASCII unchanged. */
     static Optional<String> string(ByteBuf in) {
         int bytes = in.bytesBefore((byte) 0);
         if (bytes < 0) {
@@ -373,8 +379,8 @@ public final class BackendStream {
     }
 
     /**
-     * A backend that still says why it ends has not committed what is under way: one that is ended while it waits for the quorum
-     * says nothing.
+     * A backend that still sends its FATAL has not committed the current transaction. One that is ended while it waits
+     * for the quorum sends no such error.
      */
     private Verdict fatal(boolean panic) {
         if (panic && tracker.mayCommit()) {
@@ -390,7 +396,7 @@ public final class BackendStream {
         }
     }
 
-    /** Value of a field of an ErrorResponse or NoticeResponse; empty if it is not there, or not in the part looked at. */
+    /** Returns a field of an ErrorResponse or NoticeResponse, or empty if the inspected part lacks it. */
     static String field(ByteBuf fields, char wanted) {
         ByteBuf in = fields.duplicate();
         while (in.isReadable()) {

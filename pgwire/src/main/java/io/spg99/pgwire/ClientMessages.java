@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Encoders of what a client says: the Gateway towards a backend, and whoever is a client of the Gateway. */
+/**
+ * Encodes a client's messages. The Gateway uses this towards backends, and so do programs that are clients of the
+ * Gateway.
+ */
 public final class ClientMessages {
 
     private ClientMessages() {}
@@ -32,10 +35,10 @@ public final class ClientMessages {
     }
 
     /**
-     * Parse.
+     * Writes a Parse.
      *
-     * @param name bytes of the name
-     * @param body what follows it: the text with its zero, the parameters' types
+     * @param name the bytes of the statement's name
+     * @param body what follows the name: the text with its zero, and the parameters' types
      */
     public static void parse(ByteBuf out, byte[] name, byte[] body) {
         int start = ServerMessages.begin(out, Protocol.PARSE);
@@ -78,12 +81,12 @@ public final class ClientMessages {
     }
 
     /**
-     * One statement by the extended protocol, all of it unnamed: Parse, Bind, Describe, Execute. The server chooses the parameters' types;
-     * values go and come as text.
+     * Writes one unnamed statement in the extended protocol: Parse, Bind, Describe and Execute. The server chooses the
+     * parameters' types, and all values are in text format.
      *
-     * @param portal     a named one lasts until it is closed or its transaction ends
-     * @param parameters empty for NULL
-     * @param maxRows    after which the server stops; 0 for all
+     * @param portal a named portal lasts until it is closed or its transaction ends
+     * @param parameters an empty one means NULL
+     * @param maxRows the server stops after this many rows; 0 for all
      */
     public static void statement(
             ByteBuf out, String portal, String sql, List<Optional<String>> parameters, int maxRows) {
@@ -111,7 +114,9 @@ public final class ClientMessages {
         execute(out, portal, maxRows);
     }
 
-    /** @param maxRows after which the server stops; 0 for all */
+    /**
+     * @param maxRows the server stops after this many rows; 0 for all
+     */
     public static void execute(ByteBuf out, String portal, int maxRows) {
         int start = ServerMessages.begin(out, Protocol.EXECUTE);
         ServerMessages.string(out, portal);

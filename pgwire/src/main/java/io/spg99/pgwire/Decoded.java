@@ -1,13 +1,13 @@
 package io.spg99.pgwire;
 
-/** What a decoder made of the bytes so far. Only a {@link Message} consumes any. */
+/** The result of decoding the bytes so far. Only a {@link Message} consumes any. */
 public sealed interface Decoded<T> {
 
     record Message<T>(T value) implements Decoded<T> {}
 
     record NeedMore<T>() implements Decoded<T> {}
 
-    /** The connection cannot go on: this error, then close. */
+    /** The connection cannot continue. The caller sends this error and closes it. */
     record Malformed<T>(SqlError error) implements Decoded<T> {}
 
     static <T> Decoded<T> message(T value) {

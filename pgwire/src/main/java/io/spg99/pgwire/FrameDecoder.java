@@ -5,9 +5,9 @@ import static io.spg99.pgwire.Protocol.HEADER_BYTES;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Decodes whole small messages: those of a login, on either side.
+ * Decodes small messages as a whole, such as those of a login in either direction.
  *
- * @param maxBytes longest message (length word included) that is waited for
+ * @param maxBytes the size of the longest accepted message, including its length word
  */
 public record FrameDecoder(int maxBytes) {
 

@@ -5,8 +5,8 @@ import static io.spg99.pgwire.Protocol.HEADER_BYTES;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Divides what a logged-in client sends into units: a message that is whole, or, of one too large to be held, its beginning
- * and parts. Consumes nothing and keeps no bytes; checks types and lengths.
+ * Divides the bytes of a logged-in client into units. A unit is a whole message or, if a message is too large to
+ * buffer, its beginning or a further part. The reader checks types and lengths, consumes nothing, and keeps no bytes.
  */
 public final class FrontendReader {
 
@@ -14,32 +14,35 @@ public final class FrontendReader {
         NEED_MORE,
         /** One whole message. */
         MESSAGE,
-        /** The beginning of a message: its header and at least {@link #HEAD_BYTES} of it (of CopyData less). */
+        /** The beginning of a message: its header and at least {@link #HEAD_BYTES}, or less for CopyData. */
         HEAD,
-        /** More of the message that began. */
+        /** A further part of the current message. */
         PART,
         MALFORMED
     }
 
-    /** A message up to this size is waited for until it is whole; drivers' statements are smaller. */
+    /** A message up to this size is buffered until it is whole. The statements of drivers are smaller. */
     public static final int MAX_WHOLE = 65_536;
 
-    /** The same for Parse, whose text has to be kept to prepare it again. */
+    /** That limit for Parse, whose text must be kept to prepare it again. */
     public static final int MAX_WHOLE_PARSE = 1 << 20;
 
-    /** Names of a portal and a statement come first in a message, and have to be in this much of it. */
+    /** The names of the portal and the statement come first in a message, and must fit into this many bytes. */
     static final int HEAD_BYTES = 32_768;
 
     private byte type;
     private int length;
-    /** Bytes still to come of the message under way. */
+    /** The bytes of the current message that are still to come. */
     private int remaining;
-    /** The same, after the unit that is looked at. */
+    /** The value that {@link #remaining} gets after the current unit. */
     private int left;
     /** There is no memory to hold the next message until it is whole. */
     private boolean inParts;
 
-    /** Looks at what begins at {@code index}; the unit is told by {@link #type} and {@link #length}. Changes nothing. */
+    /**
+     * Examines the unit that begins at {@code index}, without advancing. {@link #type} and {@link #length} then
+     * describe it.
+     */
     public Unit next(ByteBuf in, int index) {
         int available = in.writerIndex() - index;
         if (remaining > 0) {
@@ -79,7 +82,7 @@ public final class FrontendReader {
         return Unit.MALFORMED;
     }
 
-    /** The unit looked at last is dealt with. */
+    /** Moves past the last examined unit. */
     public void advance() {
         remaining = left;
         inParts = false;
@@ -90,12 +93,12 @@ public final class FrontendReader {
         inParts = true;
     }
 
-    /** The unit looked at last ends its message. */
+    /** Whether the last examined unit ends its message. */
     public boolean ends() {
         return left == 0;
     }
 
-    /** Of the last unit. */
+    /** Returns the message type of the last unit. */
     public byte type() {
         return type;
     }
@@ -105,12 +108,12 @@ public final class FrontendReader {
         return length;
     }
 
-    /** A message has begun to be passed on and has not ended. */
+    /** Whether only a part of a message has been passed on. */
     public boolean midMessage() {
         return remaining > 0;
     }
 
-    /** After MALFORMED. */
+    /** Returns the error after a MALFORMED unit. */
     public SqlError error() {
         return SqlError.protocolViolation(
                 maxLength(type) == 0 ? "invalid frontend message type " + (type & 0xff) : "invalid message length");

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class InternalQuery {
 
     /**
-     * What came of it.
+     * The result of the query.
      *
-     * @param rows  columns as text, null as the empty text
-     * @param error the first one, if there was any
+     * @param rows the columns as text, with NULL as the empty text
+     * @param error the first error, if there was one
      */
     public record Result(List<List<String>> rows, Optional<SqlError> error) {
         public boolean failed() {
@@ -166,19 +166,19 @@ public final class InternalQuery {
         }
     }
 
-    /** Once the answer is complete. */
+    /** Returns the result once the answer is complete. */
     public Optional<Result> result() {
         return Optional.ofNullable(result);
     }
 
-    /** Notifications that came in between, for the client; freed by the caller. */
+    /** Returns the notifications that arrived during the query, for the client. The caller frees them. */
     public Optional<ByteBuf> takeNotifications() {
         Optional<ByteBuf> taken = Optional.ofNullable(notifications);
         notifications = null;
         return taken;
     }
 
-    /** Frees what it holds. */
+    /** Frees the buffers. */
     public void release() {
         takeNotifications().ifPresent(ByteBuf::release);
         if (incoming != null) {

@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads what a client sends as far as {@link RequestTracker} wants to know it. The bytes go on as they came: for a client
+ * Reads a client's messages only as far as {@link RequestTracker} needs them, and changes no byte. It serves a client
  * that has a server connection of its own.
  */
 public final class PlainRequests {
@@ -23,7 +23,7 @@ public final class PlainRequests {
         this.responses = responses;
     }
 
-    /** The unit that the reader looks at, which begins at {@code index}. */
+    /** Reads the reader's current unit, which begins at {@code index}. */
     public void read(FrontendReader.Unit unit, ByteBuf in, int index) {
         byte type = reader.type();
         boolean begins = unit != FrontendReader.Unit.PART;
@@ -77,7 +77,7 @@ public final class PlainRequests {
                 tracker.functionCall();
             }
             case Protocol.SYNC -> responses.add(ResponseQueue.Kind.SYNC);
-            // Of a statement or a portal: both are answered with a description of rows, or that there is none.
+            // A statement and a portal are both answered with RowDescription or NoData.
             case Protocol.DESCRIBE -> responses.add(ResponseQueue.Kind.DESCRIBE_PORTAL);
             case Protocol.CLOSE -> responses.add(ResponseQueue.Kind.CLOSE);
             case Protocol.COPY_DONE, Protocol.COPY_FAIL -> responses.add(ResponseQueue.Kind.COPY_END);
@@ -86,7 +86,7 @@ public final class PlainRequests {
         }
     }
 
-    /** Index of the zero that ends the string, or {@code end} if it is not there. */
+    /** Returns the index of the zero that ends the string, or {@code end} if there is none. */
     public static int stringEnd(ByteBuf in, int from, int end) {
         int bytes = from < end ? in.indexOf(from, end, (byte) 0) : -1;
         return bytes < 0 ? end : bytes;

@@ -86,9 +86,11 @@ public final class Protocol {
     static final int AUTH_SASL_CONTINUE = 11;
     static final int AUTH_SASL_FINAL = 12;
 
-    // Transaction status in ReadyForQuery.
+    // OIDs of types.
     static final int INT8_OID = 20;
     static final int TEXT_OID = 25;
+
+    // Transaction status in ReadyForQuery.
     public static final byte STATUS_IDLE = 'I';
 
     private Protocol() {}

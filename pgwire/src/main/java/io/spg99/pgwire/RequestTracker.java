@@ -4,22 +4,24 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What is under way between one client and its backend: may it contain a commit, which transaction status holds. Where it cannot
- * know, it assumes a commit: a client is then told to check, which is never wrong.
+ * Tracks the requests that are in flight between one client and its backend: whether they may include a commit, and the
+ * transaction status. In doubt it assumes a commit, because telling a client to check is never wrong.
  */
 public final class RequestTracker {
 
-    /** Named statements remembered as BEGIN, COMMIT or ROLLBACK. Drivers prepare each once; more is not normal. */
+    /** The most named statements that are remembered as BEGIN, COMMIT or ROLLBACK. Drivers prepare each only once. */
     private static final int MAX_NAMED = 256;
 
     private final ResponseQueue responses;
     /** Something in flight may commit. */
     private boolean mayCommit;
-    /** The backend will be outside a transaction block when it gets to what the client sends next, as far as known. */
+    /**
+     * Whether the backend will be outside a transaction block at the client's next request, as far as that is known.
+     */
     private boolean idleNext = true;
 
     private boolean terminated;
-    /** Names are too many to follow: any Bind may be a COMMIT. */
+    /** There are too many names to track, so any Bind may be a COMMIT. */
     private boolean namesLost;
 
     private final Map<String, TransactionControl> named = new HashMap<>();
@@ -29,7 +31,7 @@ public final class RequestTracker {
         this.responses = responses;
     }
 
-    /** A commit may be among what is in flight. */
+    /** Whether the requests in flight may include a commit. */
     public boolean mayCommit() {
         return mayCommit && responses.inFlight();
     }
@@ -61,7 +63,7 @@ public final class RequestTracker {
 
     public void bind(String name) {
         TransactionControl statement = name.isEmpty() ? unnamed : named.getOrDefault(name, TransactionControl.OTHER);
-        // An ordinary statement does nothing before its Execute; these four words are taken as done with the Bind.
+        // An ordinary statement does nothing before its Execute, but transaction control counts from its Bind.
         if (statement != TransactionControl.OTHER) {
             apply(statement);
         } else if (namesLost) {

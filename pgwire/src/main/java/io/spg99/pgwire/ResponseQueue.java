@@ -10,13 +10,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which answers a backend still owes, in their order: so that answers to what the Gateway put in between are kept from the
- * client, and what came of it is known. The order also tells which messages a backend passes over: all up to the next Sync after
- * an error, and every Sync while it reads a COPY.
+ * The answers that a backend still owes, in order. The queue keeps the answers to the Gateway's own requests from the
+ * client, and reports their outcome. The order also tells which messages a backend skips: after an error all up to the
+ * next Sync, and every Sync while it reads a COPY.
  */
 public final class ResponseQueue {
 
-    /** A message that is answered. */
+    /** The kinds of request. */
     public enum Kind {
         PARSE,
         BIND,
@@ -36,10 +36,10 @@ public final class ResponseQueue {
         }
     }
 
-    /** One answer; subclasses look at it. */
+    /** One expected answer. Subclasses react to its outcome. */
     public static class Expected {
         final Kind kind;
-        /** The Gateway's own: not for the client. */
+        /** Whether the request is the Gateway's own, so that the client must not get the answer. */
         final boolean own;
 
         public Expected(Kind kind, boolean own) {
@@ -47,10 +47,13 @@ public final class ResponseQueue {
             this.own = own;
         }
 
-        /** The answer was there. */
+        /** The answer has arrived. */
         protected void answered() {}
 
-        /** It failed, or was skipped because of a failure before it. Called from the last sent to the first. */
+        /**
+         * The request has failed, or was skipped after an earlier failure. The calls go from the last request to the
+         * first.
+         */
         protected void undone() {}
 
         /** The query has failed; {@link #answered} is called all the same, when the backend is ready again. */
@@ -64,18 +67,18 @@ public final class ResponseQueue {
         /** The number and the types of a statement's parameters, if it has any, encoded as at the end of a Parse. */
         protected void describedParameters(byte[] types) {}
 
-        /** Fingerprint of the columns that a Describe is answered with; before {@link #answered}. */
+        /** Takes the fingerprint of the columns in the answer to a Describe. It is called before {@link #answered}. */
         protected void described(long fingerprint) {}
 
-        /** An error in place of the backend's, if the backend's means something else to the client. */
+        /** Returns an error to send in place of the backend's, if that one would mislead the client. */
         protected @Nullable SqlError replacement() {
             return null;
         }
     }
 
     /**
-     * A backend sends its answers at the latest when it has 8 kB of them, and each has at least 5 bytes. So it sends
-     * some of so many without waiting for another request.
+     * A backend flushes its answers at the latest when it has 8 kB of them, and each has at least 5 bytes. So with this
+     * many outstanding, it sends some without waiting for another request.
      */
     private static final int MAX_OUTSTANDING = 8_192;
 
@@ -94,7 +97,7 @@ public final class ResponseQueue {
     /** A Sync, or a Query, has to come before the backend is ready again. */
     private boolean unsynced;
 
-    /** What the client sent itself and nobody looks at. */
+    /** Adds a client's own request, whose answer needs no inspection. */
     public void add(Kind kind) {
         add(Objects.requireNonNull(PLAIN.get(kind)));
     }
@@ -110,7 +113,7 @@ public final class ResponseQueue {
             return;
         }
         if (expected.kind == Kind.COPY_END) {
-            // One that nobody waits for belongs to a COPY that has failed.
+            // The end of a COPY that the backend does not wait for belongs to a COPY that has failed.
             boolean early = !copying && !queue.isEmpty();
             copying = false;
             if (early) {
@@ -122,7 +125,7 @@ public final class ResponseQueue {
         queue.add(expected);
     }
 
-    /** Something was sent that is not answered in full. */
+    /** Whether a request is not fully answered yet. */
     public boolean inFlight() {
         return unsynced || !queue.isEmpty();
     }
@@ -138,7 +141,7 @@ public final class ResponseQueue {
         return head != null && head.own && head.kind == Kind.QUERY;
     }
 
-    /** An error was there, and no Sync since: the backend passes over whatever else is sent. */
+    /** Whether an error has occurred since the last Sync, so that the backend skips all further messages. */
     public boolean skipping() {
         return skipping;
     }
@@ -148,7 +151,7 @@ public final class ResponseQueue {
         return !copying && queue.stream().anyMatch(expected -> expected.kind.isWhole());
     }
 
-    /** The backend reads CopyData from here on, for what it is to answer next. */
+    /** The backend begins to read CopyData for the request at the head of the queue. */
     void copyBegins() {
         Expected head = queue.peek();
         copying = true;
@@ -205,7 +208,7 @@ public final class ResponseQueue {
                 head.kind == Kind.EXECUTE ? take(head) : answersOwnQuery();
             case Protocol.NOTICE_RESPONSE -> answersOwnQuery();
             case Protocol.READY_FOR_QUERY -> {
-                // Whatever should have been answered before was not; the backend's word counts.
+                // The earlier requests have got no answer, and the backend's ReadyForQuery says that they never will.
                 while (head != null && !head.kind.isWhole()) {
                     queue.poll();
                     head.undone();
@@ -221,7 +224,7 @@ public final class ResponseQueue {
         queue.poll();
         Expected next = queue.peek();
         while (next != null && next.kind == Kind.COPY_END) {
-            // It came after a COPY that had failed by then.
+            // This message was sent after a COPY that had already failed.
             queue.poll();
             next = queue.peek();
         }
@@ -229,7 +232,9 @@ public final class ResponseQueue {
         return head.own;
     }
 
-    /** @return an error to tell in place of this one */
+    /**
+     * @return an error to send in place of this one, or null
+     */
     @Nullable
     SqlError onError() {
         copying = false;

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encoders of what a server says. Each appends one message to a buffer.
+ * Encodes a server's messages. Each method appends one message to a buffer.
  *
  * <pre>
  * client: StartupMessage           server: [NegotiateProtocolVersion] AuthenticationSASL
@@ -89,7 +89,7 @@ public final class ServerMessages {
         end(out, start);
     }
 
-    /** An answer without content. */
+    /** Writes a message that has no body. */
     public static void bare(ByteBuf out, byte type) {
         end(out, begin(out, type));
     }
@@ -104,7 +104,7 @@ public final class ServerMessages {
         end(out, start);
     }
 
-    /** Of a statement without parameters. */
+    /** Writes the ParameterDescription of a statement without parameters. */
     public static void noParameters(ByteBuf out) {
         int start = begin(out, Protocol.PARAMETER_DESCRIPTION);
         out.writeShort(0);

@@ -2,23 +2,23 @@ package io.spg99.pgwire;
 
 import io.netty.buffer.ByteBuf;
 
-/** A client's request that was answered with an error before a backend saw it: the rest of it is read and dropped. */
+/** Reads and drops the rest of a client's request that was answered with an error before a backend saw it. */
 public final class SkippedRequest {
 
-    /** Where it ends. */
+    /** Whether the end of the request was reached. */
     public enum End {
-        /** More of it is to come. */
+        /** More of the request is to come. */
         NOT_YET,
-        /** It was there: the client is owed a ReadyForQuery. */
+        /** The request has ended, so the client needs a ReadyForQuery. */
         REACHED,
-        /** What follows is not the protocol, and for others to refuse. */
+        /** The following bytes violate the protocol. The caller must refuse them. */
         LOST
     }
 
     private boolean active;
-    /** What is left of the message under way; zero before the first. */
+    /** The remaining bytes of the current message; zero before the first. */
     private long left;
-    /** It is the one that ends the request. */
+    /** Whether the current message ends the request. */
     private boolean last;
 
     public boolean active() {

@@ -1,8 +1,8 @@
 package io.spg99.pgwire;
 
 /**
- * What a statement may leave behind in its session, as far as its words tell: bits of an int. It is a suspicion, not a
- * finding: PostgreSQL is asked at the end of the transaction.
+ * The bits for what a statement may leave behind in its session, judged by its words. They are only a suspicion, so the
+ * Gateway asks PostgreSQL at the end of the transaction.
  */
 public final class SqlEffects {
 
@@ -22,9 +22,9 @@ public final class SqlEffects {
     public static final int LOAD = 1 << 6;
     /** DO, CALL, and text that cannot be read with certainty. */
     public static final int OPAQUE = 1 << 7;
-    /** May end what pins: DROP, UNLISTEN, CLOSE, an unlock. */
+    /** The statement may unpin the session: DROP, UNLISTEN, CLOSE, or an unlock. */
     public static final int UNDO = 1 << 8;
-    /** State that cannot be asked for: setseed, connections of dblink. */
+    /** State that no query can show: setseed, or a connection of dblink. */
     public static final int HIDDEN = 1 << 9;
 
     public static final int SET_CONFIG = 1 << 10;
@@ -35,7 +35,7 @@ public final class SqlEffects {
     /** After any of these the session's settings are not known. */
     public static final int ANY_SETTING = SETTINGS | SET_CONFIG | OPAQUE;
 
-    /** After any of these the session is not what it was. */
+    /** After any of these the session's state has changed. */
     public static final int CHANGED = ANY_SETTING | TEMPORARY | LISTEN | ADVISORY | HOLD | PREPARE;
 
     private SqlEffects() {}

@@ -1,11 +1,11 @@
 package io.spg99.pgwire;
 
 /**
- * An error as a SQL client is told it.
+ * An error for a SQL client.
  *
  * @param sqlState five characters
- * @param hint     empty for none
- * @param routine  PostgreSQL's function that would have raised it, which some drivers look at; empty for none
+ * @param hint empty for none
+ * @param routine PostgreSQL's function that would have raised it, which some drivers look at; empty for none
  */
 public record SqlError(String sqlState, String message, String hint, String routine) {
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Takes the tokens of one SQL text, and finds what they mean for the transaction and for the session. */
 final class SqlMeaning {
 
-    /** Is told of each statement of SQL's PREPARE that the text executes or deallocates. */
+    /** Receives each statement of SQL's PREPARE that the text executes or deallocates. */
     interface References {
         void found(String name, boolean deallocates);
     }

@@ -16,7 +16,7 @@ public final class SqlScanner {
         TEXT,
         WORD,
         NUMBER,
-        /** One character that may begin a comment, a parameter or a dollar quote was there. */
+        /** The last character may begin a comment, a parameter or a dollar quote. */
         SLASH,
         DASH,
         DOLLAR,
@@ -25,17 +25,17 @@ public final class SqlScanner {
         BLOCK_COMMENT_STAR,
         BLOCK_COMMENT_SLASH,
         LITERAL,
-        /** A quote in a literal: its end, or the first of two. */
+        /** The last character was a quote in a literal. It ends the literal, or is the first of two. */
         LITERAL_QUOTE,
         ESCAPE_LITERAL,
         ESCAPE_LITERAL_BACKSLASH,
         ESCAPE_LITERAL_QUOTE,
         QUOTED_NAME,
-        /** A quote in a quoted name: its end, or the first of two. */
+        /** The last character was a quote in a quoted name. It ends the name, or is the first of two. */
         QUOTED_NAME_QUOTE,
         DOLLAR_TAG,
         DOLLAR_BODY,
-        /** A dollar sign in a dollar quote: perhaps its end. */
+        /** The last character was a dollar sign in a dollar quote, which may begin its end. */
         DOLLAR_END
     }
 
@@ -140,7 +140,7 @@ public final class SqlScanner {
             }
             case LITERAL -> {
                 if (b == '\'') {
-                    // Without standard_conforming_strings this one would be part of the literal.
+                    // Without standard_conforming_strings, this quote would be part of the literal.
                     ambiguous |= backslash;
                     state = State.LITERAL_QUOTE;
                 }
@@ -311,7 +311,7 @@ public final class SqlScanner {
         if (ambiguous) {
             meaning.addEffects(SqlEffects.OPAQUE | SqlEffects.UNDO);
         } else if (open) {
-            // PostgreSQL will refuse it.
+            // PostgreSQL will refuse this text.
             meaning.addEffects(SqlEffects.OPAQUE);
         }
     }

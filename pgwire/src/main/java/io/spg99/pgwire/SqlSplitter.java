@@ -16,7 +16,7 @@ public final class SqlSplitter<E extends Exception> {
     /** The characters of a text, or its bytes in an encoding that a database can have. */
     public interface Source<E extends Exception> {
 
-        /** Returns the unit that is so far ahead, or {@link #END}. */
+        /** Returns the unit that is {@code ahead} places after the next one, or {@link #END}. */
         int peek(int ahead) throws E;
 
         /** Consumes the next unit and returns it. It is called at the end only if a quote or a comment is open. */

@@ -19,7 +19,7 @@ import java.util.Map;
 /**
  * Decodes startup packets: int32 length (itself included), int32 code or version, and what follows.
  *
- * @param maxBytes longest packet that is taken; nothing of a longer one is waited for
+ * @param maxBytes the size of the longest accepted packet; a longer one is refused at once
  */
 public record StartupDecoder(int maxBytes) {
 
@@ -29,7 +29,7 @@ public record StartupDecoder(int maxBytes) {
     /** Prefix of parameters that ask for protocol extensions. */
     private static final String PROTOCOL_OPTION = "_pq_.";
 
-    /** Whether a connection that begins so negotiates TLS directly, without an SSLRequest. */
+    /** Whether a connection with these first bytes negotiates TLS directly, without an SSLRequest. */
     public static boolean isTls(ByteBuf firstBytes) {
         return firstBytes.isReadable() && firstBytes.getUnsignedByte(firstBytes.readerIndex()) == TLS_HANDSHAKE;
     }

@@ -21,7 +21,7 @@ public sealed interface StartupPacket {
         }
     }
 
-    /** A major version that is not ours; nothing more is known about such a packet. */
+    /** The client asks for another major version, so the rest of its packet is not decoded. */
     record UnsupportedVersion(int major, int minor) implements StartupPacket {}
 
     /**

@@ -46,7 +46,7 @@ public final class CheckedOutput extends PrintStream {
         }
     }
 
-    /** It writes nothing after a failure, so that the output has no gap if the disk gets room again. */
+    /** This stream writes nothing after a failure, so that the output has no gap if the disk gets room again. */
     private static final class Recorder extends FilterOutputStream {
 
         private volatile Optional<IOException> first = Optional.empty();

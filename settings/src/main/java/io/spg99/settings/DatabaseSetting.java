@@ -187,7 +187,7 @@ public enum DatabaseSetting {
     /** This value resets any setting to the value of a new database. */
     public static final String RESET = "default";
 
-    /** A default that depends on the other settings of the database has no other name. */
+    /** The default of a setting that depends on the database's other settings. It has no name but that of a reset. */
     public static final String DERIVED = RESET;
 
     public static final List<DatabaseSetting> ALL = List.of(values());

@@ -62,7 +62,7 @@ public record HttpsProxy(InetSocketAddress address, Optional<PasswordAuthenticat
                 .ifPresent(encoded -> request.header("Proxy-Authorization", "Basic " + encoded));
     }
 
-    /** The name in small letters comes first, as in curl. */
+    /** The lower-case name takes precedence, as in curl. */
     private static Optional<String> variable(Map<String, String> environment, String name) {
         return Stream.of(name.toLowerCase(Locale.ROOT), name)
                 .map(spelling -> environment.getOrDefault(spelling, "").strip())

@@ -29,7 +29,7 @@ public record PointSchedule(int daily, int weekly, int monthly) {
 
     public static final String NONE = "none";
 
-    /** Comes before the day in the name of a point that has the state at the end of that day. */
+    /** The prefix of the name of a point that has the state at the end of a day. The date follows it. */
     public static final String END_OF = "end-of-";
 
     private static final Pattern PART = Pattern.compile("(daily|weekly|monthly)=(\\d{1,3})");
@@ -163,8 +163,8 @@ public record PointSchedule(int daily, int weekly, int monthly) {
     }
 
     /**
-     * Returns from when on none of the periods is kept that end from {@code first} to {@code last}. It is empty if no
-     * period of the schedule ends in that time.
+     * Returns the time from which none of the periods that end from {@code first} to {@code last} is kept. It is empty
+     * if no period of the schedule ends in that range.
      */
     public Optional<Instant> keptUntil(Instant first, Instant last) {
         return kinds().filter(kind -> !kind.end(last, 0).isBefore(first))
@@ -198,7 +198,7 @@ public record PointSchedule(int daily, int weekly, int monthly) {
         };
     }
 
-    /** The value has words, because {@code 12m} means minutes in all other settings. */
+    /** The value spells its units out, because {@code 12m} means minutes in all other settings. */
     public record Type() implements ValueType {
         @Override
         public String placeholder() {

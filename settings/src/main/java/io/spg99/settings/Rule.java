@@ -8,11 +8,11 @@ public sealed interface Rule {
         INHERITED,
         /** A branch key may set it. All other settings are closed to these keys. */
         FOR_BRANCH_KEYS,
-        /** It protects other tenants, so a key of one tenant cannot raise it. */
+        /** The setting protects other tenants, so a key of one tenant cannot raise it. */
         TENANTS_ONLY_LOWER,
-        /** It is chosen at creation and never changes. A branch always has its parent's value. */
+        /** The setting is chosen at creation and never changes. A branch always has its parent's value. */
         FIXED,
-        /** Its {@link Guard} applies to turning it on, also in a new database, and not to turning it off. */
+        /** The {@link Guard} applies to turning the setting on, also in a new database, and not to turning it off. */
         GUARDED_WHEN_ON
     }
 

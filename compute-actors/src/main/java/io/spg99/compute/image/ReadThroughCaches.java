@@ -61,8 +61,8 @@ import org.slf4j.LoggerFactory;
  * agent that serves it, and its prewarm list.
  *
  * <pre>
- * &lt;place&gt;/&lt;random&gt;                     map and socket of one directory; in /tmp if that is too long for a socket's name
- * &lt;directory&gt;/spg99_readthrough         says where: a directory is renamed between the start of its server and its use
+ * &lt;place&gt;/&lt;random&gt;                map and socket of one directory; in /tmp if the path is too long
+ * &lt;directory&gt;/spg99_readthrough   names that place, because the directory is renamed after its server starts
  * </pre>
  */
 public final class ReadThroughCaches implements AutoCloseable {

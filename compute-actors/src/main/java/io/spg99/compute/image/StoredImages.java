@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * would differ. So each image is stored twice, and a damaged copy is replaced by the other one.
  *
  * <pre>
- * images/&lt;key&gt;.tar.zst        whoever puts it first decides
- * images/&lt;key&gt;.tar.zst.copy   put by the first that reads the other
+ * images/&lt;key&gt;.tar.zst        the first upload wins
+ * images/&lt;key&gt;.tar.zst.copy   written by the first node that reads the original
  * </pre>
  */
 record StoredImages(ObjectStore objects) {

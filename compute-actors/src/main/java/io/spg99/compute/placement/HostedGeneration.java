@@ -20,12 +20,12 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * be moving to another node. Messages between nodes may be lost, but the end of an actor is always noticed.
  *
  * <pre>
- * it happens                        it does
- * a command                         generation: the same
- * an event                          owner: the same; after Ended again and again
- * the generation is gone, unsaid    owner: Ended
- * the owner is gone, or its node    stops, and the generation with it; a candidate first waits for Adopt
- * Adopt                             a candidate that still follows gets the new owner
+ * event                                   action
+ * a command arrives                       pass it on to the generation
+ * an event arrives                        pass it on to the owner; keep repeating Ended
+ * the generation stops without Ended      send Ended to the owner
+ * the owner or its node is gone           stop, together with the generation; a candidate first waits for Adopt
+ * Adopt                                   a candidate that still follows gets the new owner
  * </pre>
  */
 final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> {

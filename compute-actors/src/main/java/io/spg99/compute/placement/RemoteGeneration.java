@@ -22,12 +22,11 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * as the generation's end. When the proxy has stopped, the other node ends the generation as soon as it learns of that.
  *
  * <pre>
- * it happens                         it does
- * a command                          the generation: the same, or what came before it has begun, then
- * an event                           owner: the same; stops after Ended
- * its node is gone                   owner: Ended
- * not begun, or not ended by Kill,   owner: Ended
- *   within a limit
+ * event                                   action
+ * a command arrives                       pass it on, or keep it until the generation has begun
+ * an event arrives                        pass it on to the owner; stop after Ended
+ * the generation's node is gone           send Ended to the owner
+ * the start or a Kill takes too long      send Ended to the owner
  * </pre>
  */
 final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> {

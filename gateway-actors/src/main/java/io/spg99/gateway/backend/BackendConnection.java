@@ -44,13 +44,16 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
 
     /** Receives the connection's events. None follows {@code refused} or {@code failed}. */
     interface Listener {
-        /** @param forClient what the client is to see of the login, ReadyForQuery included; the listener frees it */
+        /**
+         * @param forClient the messages of the login that the client gets, including ReadyForQuery; the listener frees
+         *     it
+         */
         void loggedIn(ByteBuf forClient);
 
         /** The backend answered the login with an error. */
         void refused(SqlError error);
 
-        /** No usable connection came about. */
+        /** The attempt has failed without an error from the backend. */
         void failed(String reason);
 
         /** Whether a login may take any time once the server has answered. The listener then limits the wait itself. */
@@ -71,16 +74,16 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     private enum Phase {
         CONNECTING,
         LOGIN,
-        /** Logged in, and not admitted. */
+        /** The login is complete, but the connection is not admitted yet. */
         HELD,
         OPEN,
         CLOSED
     }
 
-    /** Bytes of a login kept until it is admitted; PostgreSQL's is about 500. */
+    /** The most bytes of a login that are kept until it is admitted. PostgreSQL sends about 500. */
     private static final int MAX_HELD_BYTES = 65_536;
 
-    /** It is about to end, or its settings have changed: either way a new connection is better. */
+    /** Such a backend is about to end, or its settings have changed. In both cases a new connection is better. */
     private static final String UNASKED = "the backend sent an unexpected message";
 
     private final BackendContext gateway;
@@ -98,7 +101,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
 
     private @Nullable Channel channel;
     private @Nullable Future<?> timeout;
-    /** Bytes of the login not yet complete, and what is collected for the client. */
+    /** The incomplete bytes of the login, and the messages that were collected for the client. */
     private @Nullable ByteBuf incoming;
 
     private @Nullable ByteBuf forClient;
@@ -217,7 +220,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
                 .connect(writer.host(), writer.port());
     }
 
-    /** Whether a channel that has just become active can be used, or TLS comes first and tells by its own event. */
+    /** Whether a channel that has just become active can be used. With TLS it must wait for the handshake's event. */
     static boolean isReady(ChannelHandlerContext ctx) {
         return ctx.pipeline().get(SslHandler.class) == null;
     }
@@ -277,7 +280,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** False while the backend takes less than is written. */
+    /** Returns false while the backend reads more slowly than the Gateway writes. */
     boolean isWritable() {
         return channel == null || channel.isWritable();
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConnectionDispatcher implements ServerConnection.Listener {
 
-    /** Operators know the lines of all parts of a pool under one name. */
+    /** All parts of a pool log under one name, which operators know. */
     private static final Logger LOG = LoggerFactory.getLogger(ServerPool.class);
 
     /** Free connections to a revoked writer close this much later, to leave the CPU to the next writer. */
@@ -241,7 +241,7 @@ public final class ConnectionDispatcher implements ServerConnection.Listener {
         });
     }
 
-    /** Sees to it that pg_stat_activity does not go on showing the application_name of this session. */
+    /** Makes sure that pg_stat_activity stops showing the application_name of this session. */
     void sessionLeft(PooledSession session) {
         for (ServerConnection server : connections) {
             if (server.lastUser().sessionLeft(session.number(), server.state().settings())) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ConnectionOpener {
 
-    /** Operators know the lines of all parts of a pool under one name. */
+    /** All parts of a pool log under one name, which operators know. */
     private static final Logger LOG = LoggerFactory.getLogger(ServerPool.class);
 
     /**

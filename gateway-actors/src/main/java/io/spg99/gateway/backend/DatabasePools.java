@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  */
 public final class DatabasePools {
 
-    /** So many clients are served by one thread before another one takes part. */
+    /** One thread serves this many clients before another thread is added. */
     static final int CLIENTS_PER_THREAD = 50;
 
     /** With fewer server connections for each thread, clients of one would often wait while another has free ones. */

@@ -60,7 +60,7 @@ final class LinkWatch {
                 && Math.max(info.retransmits(), info.probes()) >= LEAST_UNANSWERED) {
             // A reset discards the unsent data, so the server cannot run it after the client has been told of the loss.
             channel.config().setSoLinger(0);
-            // This passes by the TLS handler, which would first wait for its last message to be sent.
+            // This bypasses the TLS handler, which would first wait for its last message to be sent.
             channel.pipeline().firstContext().close();
         }
     }

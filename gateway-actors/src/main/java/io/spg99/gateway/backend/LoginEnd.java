@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The temporary login with which one backend ends by itself, whatever becomes of this Gateway. {@code session_ending.h}
- * describes the messages.
+ * Tells one backend which temporary login it serves, so that it ends by itself with that login, even if this Gateway
+ * fails. {@code session_ending.h} describes the messages.
  */
 public final class LoginEnd {
 

@@ -41,7 +41,7 @@ final class PoolLease {
 
     private State state;
 
-    /** The database takes its wake for one in the background, and must be told if a customer joins. */
+    /** The database treats its wake as a background wake, and must be told if a customer joins. */
     private boolean namedBackground;
     /** Present exactly in the state HELD. */
     private @Nullable Lease lease;
@@ -98,7 +98,7 @@ final class PoolLease {
 
     private void name(ClientOrigin client) {
         namedBackground = client.wakesInBackground();
-        // Not through the context, because a read session that waits for a replica wakes the writer too.
+        // This bypasses the context, because a read session that waits for a replica wakes the writer too.
         context.gateway().registry().get().tell(new GatewayRegistry.Waiting(context.databaseId(), client));
     }
 

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ReplicaPool {
 
-    /** A replica runs only once, so its pool never sees a second generation. */
+    /** Each replica starts only once, so its pool never sees a second generation. */
     private static final int GENERATION = 1;
 
     /** Sessions use other servers for this long after a connect has failed. */

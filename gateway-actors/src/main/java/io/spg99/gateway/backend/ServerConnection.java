@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerConnection implements BackendConnection.Listener {
 
-    /** Is told what happens to the connection, apart from the traffic of a session. */
+    /** Receives the connection's events, apart from the traffic of a session. */
     interface Listener {
         void connected(ServerConnection server);
 
@@ -70,7 +70,7 @@ public final class ServerConnection implements BackendConnection.Listener {
         void backendWritable(boolean writable);
     }
 
-    /** A query of the Gateway that is in flight, and who waits for its result. */
+    /** A query of the Gateway that is in flight, with the callback for its result. */
     private record OwnQuery(InternalQuery answer, Consumer<InternalQuery.Result> whenDone) {}
 
     private static final String STANDBY = "in_hot_standby";
@@ -343,7 +343,10 @@ public final class ServerConnection implements BackendConnection.Listener {
         return statements;
     }
 
-    /** @param but statements prepared later in the pipeline than the command that dropped all others */
+    /**
+     * @param but the statements to keep, because they were prepared later in the pipeline than the command that dropped
+     *     all others
+     */
     public void forgetStatements(Set<ServerStatement> but) {
         statements.forgetNamedExcept(but);
         state.forgetPrepared();
@@ -360,7 +363,7 @@ public final class ServerConnection implements BackendConnection.Listener {
         backend().flush();
     }
 
-    /** Returns false while the backend takes less than is written. */
+    /** Returns false while the backend reads more slowly than the Gateway writes. */
     public boolean isWritable() {
         return backend().isWritable();
     }

@@ -221,7 +221,7 @@ public final class ServerPool implements LeaseHolder {
 
     // ---- events of the lease; they come from other threads
 
-    /** The Gateway has joined a cluster, and what it told the one before may be lost. */
+    /** The Gateway has joined a cluster, and what it told the previous one may be lost. */
     void clusterJoined() {
         loop().execute(this::onClusterJoined);
     }

@@ -55,7 +55,7 @@ public final class ServerPools {
         registry.gauge("spg99.session.memory.bytes", this, ServerPools::sessionBytes);
     }
 
-    /** The Gateway has joined a cluster, so each pool repeats what it has told the one before. */
+    /** The Gateway has joined a cluster, so each pool repeats what it has told the previous one. */
     public void clusterJoined() {
         all().forEach(ServerPool::clusterJoined);
     }

@@ -4,7 +4,7 @@ import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.SharedValues;
 import io.spg99.gateway.session.StatementCache;
 
-/** What the sessions of one pool keep once for all of them. Confined to the pool's event loop. */
+/** The data that the sessions of one pool share, so that it is stored only once. Confined to the pool's event loop. */
 public final class SharedSessionData {
 
     private final SharedValues values = new SharedValues();

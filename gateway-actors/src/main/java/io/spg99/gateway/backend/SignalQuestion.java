@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backend's question about a client's process ID, which it has got in {@code pg_cancel_backend} or {@code
- * pg_terminate_backend}. The answer travels in a login of its own, as {@code session_signals.h} describes.
+ * A backend's question about a client's process ID, which was passed to {@code pg_cancel_backend} or
+ * {@code pg_terminate_backend}. The answer travels in a login of its own, as {@code session_signals.h} describes.
  */
 final class SignalQuestion implements BackendConnection.Listener {
 

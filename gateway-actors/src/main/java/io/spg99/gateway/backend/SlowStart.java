@@ -13,7 +13,7 @@ final class SlowStart {
 
     private static final int FIRST_AT_ONCE = 4;
 
-    /** The limit ends after this time, so that long transactions hold nobody up. */
+    /** The limit ends after this time, so that long transactions do not block the others. */
     private static final int MILLIS = 200;
 
     private final EventLoop loop;

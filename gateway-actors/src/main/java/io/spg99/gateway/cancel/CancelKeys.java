@@ -12,8 +12,9 @@ import org.apache.pekko.Done;
 /**
  * The keys that clients get at their login. The secret is always the Gateway's own, so a backend's never leaves it.
  *
- * <p>A client in session mode gets the process ID of its backend. Any other gets an ID that no process can have. The upper
- * bits of that ID are the Gateway's tag, so that any Gateway of the cluster knows whom to ask. The others are random.
+ * <p>A client in session mode gets the process ID of its backend. Any other gets an ID that no process can have. The
+ * upper bits of that ID are the Gateway's tag, so that any Gateway of the cluster knows which one has the session. The
+ * others are random.
  */
 public final class CancelKeys {
 

@@ -16,9 +16,10 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
- * Takes the cancel requests for one Gateway's sessions that reached another Gateway. Owned by the Gateway's server; it has
- * no state, so it may be restarted. A process id names the Gateway by its tag: the Gateway that was reached asks the
- * Receptionist who has it. Several Gateways may have the same tag; all are asked, and the whole key decides.
+ * Receives the cancel requests for this Gateway's sessions that have reached another Gateway. The Gateway's server owns
+ * it. It has no state, so it may be restarted. A process ID names its Gateway by a tag, and the Gateway that got the
+ * request looks that tag up in the Receptionist. Several Gateways may have the same tag, so all of them are asked, and
+ * the whole key decides.
  *
  * <pre>
  * Cancel -- handed to the sessions; Outcome when it was delivered to a backend, or there is no such session
@@ -29,7 +30,7 @@ public final class CancelRelay {
 
     public sealed interface Command extends GatewayMessage {}
 
-    /** A client's cancel request; the key is compared where its session is. */
+    /** A client's cancel request. The Gateway that has the session checks the key. */
     public record Cancel(int processId, int secret, ActorRef<Outcome> replyTo) implements Command {
         @Override
         public String toString() {
@@ -41,17 +42,25 @@ public final class CancelRelay {
         INSTANCE
     }
 
-    /** @param found a session has this key */
+    /**
+     * @param found whether a session has this key
+     */
     public record Outcome(boolean found) implements GatewayMessage {}
 
     /** Port: this Gateway's sessions. */
     @FunctionalInterface
     public interface Sessions {
-        /** True when the request was delivered; false if no session has this key. Any thread. */
+        /**
+         * Completes with true when the request was delivered, or with false if no session has this key. Any thread may
+         * call it.
+         */
         CompletionStage<Boolean> cancel(int processId, int secret);
     }
 
-    /** For the other Gateway to deliver it; the client's connection is closed then. */
+    /**
+     * The time limit for the lookup of the other Gateway, and for its delivery. The client's connection is closed
+     * afterwards.
+     */
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     private CancelRelay() {}
@@ -86,8 +95,8 @@ public final class CancelRelay {
     }
 
     /**
-     * Sends a cancel request to whoever has this tag. False if nobody has its key; fails with a
-     * {@link java.util.concurrent.TimeoutException} if there is no answer in time.
+     * Sends a cancel request to the Gateways that have this tag. The result is false if no session has the key. It
+     * fails with a {@link java.util.concurrent.TimeoutException} if there is no answer in time.
      */
     public static CompletionStage<Boolean> forward(ActorSystem<?> system, int tag, int processId, int secret) {
         CompletionStage<Receptionist.Listing> listing = AskPattern.ask(

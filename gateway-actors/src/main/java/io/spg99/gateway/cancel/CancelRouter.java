@@ -18,14 +18,14 @@ public record CancelRouter(CancelKeys keys, Peers cluster) {
         CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal);
     }
 
-    /** Cancels what a session of this Gateway does. Returns false if none has this key. */
+    /** Cancels the statement of a session of this Gateway. Returns false if none has this key. */
     public CompletionStage<Boolean> cancelHere(int processId, int secret) {
         return keys.find(processId, secret)
                 .<CompletionStage<Boolean>>map(session -> session.cancel().thenApply(done -> true))
                 .orElseGet(() -> CompletableFuture.completedFuture(false));
     }
 
-    /** Cancels what the session does, at whichever Gateway has it. */
+    /** Cancels the session's statement, at whichever Gateway has the session. */
     public CompletionStage<Boolean> cancel(int processId, int secret) {
         boolean here = processId < 0 || keys.find(processId, secret).isPresent();
         return here ? cancelHere(processId, secret) : cluster.cancel(processId, secret);

@@ -39,7 +39,7 @@ public final class SignalRelay {
     public enum Action {
         FIND,
         CANCEL,
-        /** A read-only session cancels, which finds only a client of the read DSN. */
+        /** The cancel request of a read-only session, which finds only a client of the read DSN. */
         CANCEL_READER,
         TERMINATE
     }

@@ -4,8 +4,9 @@ import io.spg99.base.text.Quoting;
 import java.util.regex.Pattern;
 
 /**
- * What tells an owner which of their programs a client is. The client chooses its role's name and its {@code
- * application_name}, so both are shortened and freed of characters that a terminal or a log's reader would obey.
+ * The role, address and application of a client, by which an owner recognizes the program. The client chooses its
+ * role's name and its {@code application_name}, so both are shortened and freed of characters that a terminal or a
+ * log's reader would obey.
  *
  * @param address the client's IP address
  */

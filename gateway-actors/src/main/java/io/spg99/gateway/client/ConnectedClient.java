@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param poolMode {@code transaction} or {@code session}
  * @param pinned why it keeps its server connection between transactions
  * @param process the process ID of the server connection that it uses or has reserved
- * @param loginId the ID of its login, if that is one that ends
+ * @param loginId the ID of its login, if that is a temporary login
  */
 public record ConnectedClient(
         String id,

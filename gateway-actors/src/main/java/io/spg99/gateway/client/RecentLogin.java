@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What has last happened to the sessions of one origin, also to those that have ended.
+ * The latest events of the sessions of one origin, including sessions that have ended.
  *
  * @param origin has the {@code application_name} of the login, because tools set another one later
  * @param usedAt when a session got the answer to its first request

@@ -102,7 +102,7 @@ public final class RecentRequests {
 
     private final int instance = ThreadLocalRandom.current().nextInt();
 
-    /** Tells this memory from that of another Gateway, and from that of this one before a restart. */
+    /** Identifies this instance, which differs between Gateways and after a restart. */
     public int instance() {
         return instance;
     }

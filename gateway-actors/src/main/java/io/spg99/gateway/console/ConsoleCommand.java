@@ -11,12 +11,12 @@ public sealed interface ConsoleCommand {
 
     record Show(ConsoleSubject subject) implements ConsoleCommand {}
 
-    /** Drivers set parameters when they connect: they are taken, and mean nothing here. */
+    /** A SET statement. Drivers send these when they connect, so they are accepted and ignored. */
     record Set() implements ConsoleCommand {}
 
     record Help() implements ConsoleCommand {}
 
-    /** A statement of nothing. */
+    /** An empty statement. */
     record Nothing() implements ConsoleCommand {}
 
     /**
@@ -24,14 +24,14 @@ public sealed interface ConsoleCommand {
      */
     record Act(Action action, Optional<String> target) implements ConsoleCommand {}
 
-    /** It cannot be understood. */
+    /** A statement that cannot be parsed. */
     record Wrong(SqlError error) implements ConsoleCommand {}
 
     enum Action {
-        /** Transactions end, none begins. */
+        /** Lets running transactions finish, and holds new ones back. */
         PAUSE,
         RESUME,
-        /** All its clients are dropped. */
+        /** Disconnects all clients of the database. */
         KILL,
         /** Closes each server connection as soon as it is unused. */
         RECONNECT
@@ -79,7 +79,7 @@ public sealed interface ConsoleCommand {
         return wrong();
     }
 
-    /** As PostgreSQL reads names. */
+    /** Removes the quotes of a quoted name, as PostgreSQL does. */
     private static String name(String word) {
         return word.length() > 1 && word.startsWith("\"") && word.endsWith("\"")
                 ? word.substring(1, word.length() - 1).replace("\"\"", "\"")

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Rows of {@code SHOW}: values in the order of the subject's columns, text or whole numbers. */
+/** Builds the rows of {@code SHOW}. Their values are text or integers, in the order of the subject's columns. */
 public final class ConsoleTable {
 
     private static final long SECOND = 1_000_000;
@@ -20,9 +20,9 @@ public final class ConsoleTable {
     private ConsoleTable() {}
 
     /**
-     * @param lists   by name
-     * @param config  by name
-     * @param version of this program
+     * @param lists the figures of {@code SHOW LISTS}, by name
+     * @param config the settings, by name
+     * @param version the version of this program
      */
     public static List<List<Object>> rows(
             ConsoleSubject subject,

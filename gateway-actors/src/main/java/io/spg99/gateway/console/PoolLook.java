@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A pool, as it is at one moment.
+ * A snapshot of one pool, for the admin console.
  *
- * @param lease      empty if it has none: the database sleeps, or wakes
- * @param paused     by {@code PAUSE}
- * @param frozen     for a writer that moves
- * @param waitMicros total of all waits for a server connection
+ * @param lease empty while the database sleeps or wakes
+ * @param paused whether {@code PAUSE} has paused it
+ * @param frozen whether the database has frozen it to switch the writer
+ * @param waitMicros the total of all waits for a server connection
  */
 public record PoolLook(
         String databaseId,
@@ -28,7 +28,7 @@ public record PoolLook(
         long sent,
         long waitMicros) {
 
-    /** State of a client, and of a server connection; as they are shown. */
+    /** The state of a client or of a server connection, as it is shown. */
     public enum State {
         ACTIVE,
         WAITING,
@@ -37,11 +37,11 @@ public record PoolLook(
     }
 
     /**
-     * @param id         as in the log
-     * @param waitMicros of the wait that it is in; else zero
-     * @param backend    process id of its server connection; zero if it has none
-     * @param pinned     why it keeps its server connection beyond transactions
-     * @param role       the role that it has logged in as; empty for the database's owner
+     * @param id the session's ID in the log
+     * @param waitMicros the length of its current wait, or zero
+     * @param backend process id of its server connection; zero if it has none
+     * @param pinned why it keeps its server connection beyond transactions
+     * @param role the role that it has logged in as; empty for the database's owner
      */
     public record Client(
             String id,
@@ -58,8 +58,8 @@ public record PoolLook(
             Optional<String> role) {}
 
     /**
-     * @param client id of the one that uses it; empty if none does
-     * @param role   the role that it has logged in as; empty for the database's owner
+     * @param client the ID of the client that uses it; empty if none does
+     * @param role the role that it has logged in as; empty for the database's owner
      */
     public record Server(
             State state,
@@ -70,7 +70,7 @@ public record PoolLook(
             int generation,
             Optional<String> role) {}
 
-    /** This and another one of the same database, which another thread serves. */
+    /** Adds another pool of the same database, which another thread serves. */
     public PoolLook plus(PoolLook other) {
         return new PoolLook(
                 databaseId,
@@ -95,7 +95,7 @@ public record PoolLook(
         return (int) servers.stream().filter(server -> server.state() == state).count();
     }
 
-    /** Whether {@code target} of a command means it. */
+    /** Whether the {@code target} of a command names this pool's database. */
     public boolean is(String target) {
         return target.equals(database) || target.equals(user + "." + database) || target.equals(databaseId);
     }

@@ -52,7 +52,7 @@ final class ClientConnection {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
-    /** A client that does not read its last error is closed without having read it. */
+    /** The time that a client gets to read its last error, before the connection is closed anyway. */
     private static final Duration LAST_WORDS = Duration.ofSeconds(3);
 
     /** A ClientHello with post-quantum key shares has about 2,000 bytes. */
@@ -86,7 +86,10 @@ final class ClientConnection {
     /** The client's address: the peer's, unless a load balancer or the HTTP API has named another before the login. */
     SocketAddress remote;
 
-    /** The end of its log lines. It names the database and a temporary login, once the client has logged in. */
+    /**
+     * The suffix of the session's log lines. It names the database and a temporary login, once the client has logged
+     * in.
+     */
     String inDatabase = "";
 
     /** It is present once the client has proved the password of a temporary login. */
@@ -131,7 +134,7 @@ final class ClientConnection {
                 : encryption.handshakeFuture().isSuccess()) {
             fatal(TOO_LATE);
         } else {
-            // It waits for TLS, and would take a plain message for a broken one.
+            // The client expects TLS, and would read a plain message as a broken one.
             logRefusal(TOO_LATE);
             channel.close();
         }
@@ -205,7 +208,7 @@ final class ClientConnection {
                 }));
     }
 
-    /** True once the end has been decided: what the client still sends is of no interest. */
+    /** Returns true once the connection is being closed. Further input of the client is ignored. */
     boolean closing() {
         return closing || !channel.isActive();
     }

@@ -19,7 +19,7 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.Set;
 
-/** Gives a new connection its place under the limit and its handlers; the first byte tells whether it is TLS. */
+/** Gives a new connection its place under the limit, and its handlers. Its first byte tells whether it uses TLS. */
 final class ClientInitializer extends ChannelInitializer<Channel> {
 
     private final FrontendContext gateway;

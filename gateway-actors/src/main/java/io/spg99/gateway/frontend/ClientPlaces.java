@@ -14,9 +14,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a Gateway's clients within its two limits, before and after the login. Each limit has a reserve for those who
- * hold little. The reserves use the descriptors that the other limit leaves free, so all connections together stay
- * within the sum of the limits. Any thread may call this class.
+ * Keeps a Gateway's clients within its two limits, before and after the login. Each limit has a reserve for holders
+ * that have few connections. The reserves use the descriptors that the other limit leaves free, so all connections
+ * together stay within the sum of the limits. Any thread may call this class.
  */
 final class ClientPlaces {
     /** The holder of connections that use no database: the admin console's, and those that are about to be refused. */
@@ -27,7 +27,7 @@ final class ClientPlaces {
             "sorry, too many clients already: too many logins are in progress at the Gateway",
             "Retry in a few seconds.");
 
-    /** Clients that come and go free a place again and again, and that must not end the problem in health. */
+    /** A refusal stays in health for this long, because clients that come and go free a place again and again. */
     private static final Duration REFUSAL_SHOWN = Duration.ofSeconds(30);
 
     private record Refusal(Optional<Holding> largest, long nanos) {}
@@ -59,7 +59,10 @@ final class ClientPlaces {
         return open < most ? beforeLogin.takeOne(holderAt(client)) : Optional.empty();
     }
 
-    /** Returns true if a client without a place may stay to hear that. Such clients leave descriptors for the reserves. */
+    /**
+     * Returns true if a client without a place may stay connected to receive its error. Such clients leave descriptors
+     * for the reserves.
+     */
     boolean canRefuse(int open) {
         long refused = Math.max(0, open - beforeLogin.used() - loggedIn.used());
         return open + refused <= most;

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ClientRelay implements ServerConnection.Receiver {
 
-    /** What the traffic asks of the session. */
+    /** The calls through which the relay asks the session for a change. */
     interface Listener {
         /** @return whether the session now has a server connection that is ready for the next request */
         boolean borrow();
@@ -47,7 +47,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         void end();
     }
 
-    /** Operators know the lines of all parts of a session under one name. */
+    /** All parts of a session log under one name, which operators know. */
     private static final Logger LOG = LoggerFactory.getLogger(ClientSession.class);
 
     static final SqlError COMMIT_UNKNOWN = new SqlError(
@@ -293,7 +293,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         pauseIfUnread();
     }
 
-    /** The client may have stopped reading before the session got this connection, so no event would say it. */
+    /** The client may have stopped reading before the session got this connection, and no event would report that. */
     private void pauseIfUnread() {
         ServerConnection server = state.server();
         if (server != null && !client.isWritable()) {

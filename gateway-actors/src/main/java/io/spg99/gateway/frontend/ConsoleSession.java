@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A session of the admin console: database {@value TenantDirectory#CONSOLE}, an API key as the password, which is only asked for inside
- * TLS. One statement at a time, in the simple protocol and in the extended one (without parameters).
+ * A session of the admin console. The client connects to the database {@value TenantDirectory#CONSOLE} with an API key
+ * as its password, which is requested only inside TLS. The console runs one statement at a time, in the simple protocol
+ * or in the extended one without parameters.
  *
  * <pre>
  * PASSWORD -- the key ------> CHECKING -- known --> READY <-- answered -- BUSY
@@ -46,13 +47,13 @@ final class ConsoleSession extends ByteToMessageDecoder {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleSession.class);
 
-    /** Bytes of a message: statements are short. */
+    /** The most bytes of a message. The console's statements are short. */
     private static final int MAX_MESSAGE = 10_000;
 
     /** The limit of one client's prepared statements. */
     private static final int MAX_STATEMENTS = 1000;
 
-    /** Longest wait for what a command asks for, beyond its own limit. */
+    /** How long the console waits for a command's result, beyond the command's own limit. */
     private static final Duration GRACE = Duration.ofSeconds(10);
 
     /** An open session goes on if the catalog does not answer in this time: it may be needed to repair an outage. */
@@ -77,13 +78,15 @@ final class ConsoleSession extends ByteToMessageDecoder {
 
     /** Checked again before each statement, because it may have been revoked or may have expired. */
     private String apiKey = "";
-    /** After an error in the extended protocol, up to the Sync. */
+    /** It is true from an error in the extended protocol until the next Sync. */
     private boolean skipping;
 
     private final Map<String, ConsoleCommand> statements = new HashMap<>();
     private final Map<String, Portal> portals = new HashMap<>();
 
-    /** @param binary columns that are to come in binary form */
+    /**
+     * @param binary the columns that the client wants in binary format
+     */
     private record Portal(ConsoleCommand command, BitSet binary) {}
 
     ConsoleSession(ClientConnection connection, String user) {
@@ -359,7 +362,10 @@ final class ConsoleSession extends ByteToMessageDecoder {
         run(ctx, new Portal(command, new BitSet()), answered);
     }
 
-    /** @param answered gets what writes the answer, without what comes before and after it; on the event loop */
+    /**
+     * @param answered is called on the event loop with a writer of the answer's own messages, without those that
+     *     surround them
+     */
     private void run(ChannelHandlerContext ctx, Portal portal, Consumer<Consumer<ByteBuf>> answered) {
         state = State.BUSY;
         gateway.tenants()

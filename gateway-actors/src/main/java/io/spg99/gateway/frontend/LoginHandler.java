@@ -87,7 +87,10 @@ final class LoginHandler extends ByteToMessageDecoder {
     private Optional<Tenant> tenant = Optional.empty();
     private @Nullable ScramExchange scram;
 
-    /** Whom the directory is asked for. On a {@link TrustedSocket}, the tenant's user stands in for an unknown role. */
+    /**
+     * The user that is looked up in the directory. On a {@link TrustedSocket}, the tenant's user stands in for an
+     * unknown role.
+     */
     private String asked;
 
     LoginHandler(ClientConnection connection, Map<String, String> parameters) {

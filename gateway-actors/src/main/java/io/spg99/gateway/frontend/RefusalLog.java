@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Decides which refusals before a login are logged. Load balancers and port scanners cause the same one every second.
- * So the first of its kind from an address is logged, and then one a minute with their number. Any thread may call it.
+ * So the first of a kind from an address is logged, and then one line a minute with a count. Any thread may call it.
  */
 final class RefusalLog {
 

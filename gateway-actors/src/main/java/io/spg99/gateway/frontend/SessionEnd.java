@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SessionEnd implements ClientConnection.Session, LoginWatch.Session {
 
-    /** Operators know the lines of all parts of a session under one name. */
+    /** All parts of a session log under one name, which operators know. */
     private static final Logger LOG = LoggerFactory.getLogger(ClientSession.class);
 
     private static final SqlError WRITER_LOST = new SqlError("57P01", "the writer was lost or replaced; reconnect");

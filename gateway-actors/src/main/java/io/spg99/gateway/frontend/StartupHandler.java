@@ -39,7 +39,7 @@ final class StartupHandler extends ByteToMessageDecoder {
 
     private final ClientConnection connection;
     private final StartupDecoder decoder;
-    /** TLS began without an SSLRequest: the protocol must have been named in the handshake. */
+    /** TLS began without an SSLRequest, so the handshake must have named the protocol (ALPN). */
     private final boolean direct;
 
     private boolean encrypted;
@@ -117,7 +117,7 @@ final class StartupHandler extends ByteToMessageDecoder {
         ctx.writeAndFlush(ctx.alloc().buffer(1).writeByte(ServerMessages.DECLINE));
     }
 
-    /** The client is told nothing but the end of the connection, which comes when the request has been delivered. */
+    /** The client gets no answer. Its connection is closed when the request has been delivered. */
     private void onCancel(ChannelHandlerContext ctx, StartupPacket.CancelRequest cancel) {
         finished = true;
         connection

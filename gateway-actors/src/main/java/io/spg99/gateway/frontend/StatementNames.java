@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StatementNames {
 
-    /** An answer that something waits for. */
+    /** An answer of the backend that a later message waits for. */
     static final class Awaited {
         private boolean finished;
 
@@ -165,7 +165,7 @@ final class StatementNames {
     /**
      * DISCARD ALL or DEALLOCATE ALL has run.
      *
-     * @return statements that the client has prepared behind it, in the same pipeline: that is not answered yet
+     * @return the statements that the client has prepared later in the same pipeline, which have no answer yet
      */
     Set<ServerStatement> clear() {
         Set<ClientStatement> unanswered =

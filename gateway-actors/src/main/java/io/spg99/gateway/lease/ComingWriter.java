@@ -4,8 +4,8 @@ package io.spg99.gateway.lease;
 final class ComingWriter {
 
     /**
-     * So many holders may connect ahead of the lease, for each generation. More would keep a starting PostgreSQL busy, and
-     * take up its connections. The others connect when the lease is granted.
+     * This many holders may connect ahead of the lease, for each generation. More would keep a starting PostgreSQL
+     * busy, and take up its connections. The others connect when the lease is granted.
      */
     static final int MAX_AHEAD = 20;
 

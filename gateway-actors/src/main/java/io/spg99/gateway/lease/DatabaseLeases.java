@@ -2,7 +2,7 @@ package io.spg99.gateway.lease;
 
 import io.spg99.gateway.client.ClientOrigin;
 
-/** Port: how a Gateway reaches a database. Fire and forget; answers come to the command's {@code replyTo}. */
+/** Port: sends a Gateway's commands to a database, without waiting. Answers go to the command's {@code replyTo}. */
 @FunctionalInterface
 public interface DatabaseLeases {
     void tell(String databaseId, LeaseCommand command);
@@ -15,7 +15,10 @@ public interface DatabaseLeases {
         demand.replyTo().tell(ReplicaRoutes.NONE);
     }
 
-    /** The writer as it is reached from here: another machine has its own files at the same path as a socket of ours. */
+    /**
+     * Returns the writer's location as seen from here. The socket of a writer on another machine is left out, because
+     * this machine may have its own file at that path.
+     */
     default WriterLocation seen(WriterLocation writer) {
         return writer;
     }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * acquiring                 -- Granted ---------------> leased (every waiting holder is granted)
  * acquiring                 -- Refused ---------------> no lease (every waiting holder is refused)
  * leased                    -- Checkout --------------> leased (granted at once)
- * leased                    -- Revoked ---------------> no lease, or acquiring if somebody waits; all are told who had it
+ * leased                    -- Revoked ---------------> no lease, or acquiring if somebody waits; its holders are told
  * leased                    -- ConnectFailed ---------> leased and acquiring: the database confirms the lease or revokes it
  * leased                    -- Frozen ----------------> leased; every holder is told, and what it says is passed on
  * any                       -- last Return -----------> Release, no lease
@@ -144,7 +144,7 @@ final class GatewayDatabase {
     private Optional<Instant> wantedSince = Optional.empty();
     /** Whether the last Acquire leaves a sleeping database asleep. */
     private boolean acquiringIfAwake;
-    /** Whether such an Acquire came before the last one, so that its refusal may still arrive. */
+    /** Whether an Acquire with {@code onlyIfAwake} came before the last one, so that its refusal may still arrive. */
     private boolean refusalOfQuiet;
 
     /** What the last Renew has said. It is empty until a granted lease is renewed for the first time. */

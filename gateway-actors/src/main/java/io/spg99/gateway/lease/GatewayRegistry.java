@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The databases that have sessions on this Gateway: one {@link GatewayDatabase} child each, made with its first session
- * and stopped after its last. A child that fails is not restarted (its sessions are closed); the next session makes a new
- * one. Owned by the Gateway's server.
+ * Has one {@link GatewayDatabase} child for each database with sessions on this Gateway. A child is spawned for the
+ * first session, and stopped after the last. A child that fails is not restarted: its sessions are closed, and the next
+ * session gets a new child. The Gateway's server owns this actor.
  */
 public final class GatewayRegistry {
 
@@ -28,20 +28,20 @@ public final class GatewayRegistry {
     public sealed interface Command {}
 
     /**
-     * Asks for a lease; the holder is granted, or refused, whenever there is an answer.
+     * Asks for a lease. The holder is told when it is granted or refused.
      *
      * @param connections client connections that count as activity of the database
-     * @param onlyIfAwake not worth waking it
-     * @param since       when the first of its clients began to wait
+     * @param onlyIfAwake whether a sleeping database must not be woken for it
+     * @param since when the first of its clients began to wait
      */
     public record Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake, Instant since)
             implements Command {}
 
     /**
-     * The holder has so many of them now.
+     * Reports the holder's current counts of clients.
      *
      * @param waiting clients that have waited for a server connection for longer than it takes to open one
-     * @param idle    how many of the connections do not keep the database awake
+     * @param idle how many of the connections do not keep the database awake
      */
     public record Count(String databaseId, LeaseHolder holder, int connections, int waiting, int idle)
             implements Command {}
@@ -56,11 +56,11 @@ public final class GatewayRegistry {
     /** The holder is done, or does not want to wait any longer. */
     public record Return(String databaseId, LeaseHolder holder) implements Command {}
 
-    /** The writer of this generation could not be connected to: asks for a new grant. */
+    /** Reports a failed connection to the writer of this generation, and asks for a new grant. */
     public record ConnectFailed(String databaseId, LeaseHolder holder, int generation, boolean onlyIfAwake)
             implements Command {}
 
-    /** The holder has used this lease since before this actor was there. */
+    /** The holder has had this lease since before this actor started. */
     public record Keep(String databaseId, LeaseHolder holder, int connections, Lease lease) implements Command {}
 
     /**
@@ -85,13 +85,15 @@ public final class GatewayRegistry {
         INSTANCE
     }
 
-    /** @param stopped run when this actor and its children have stopped: no holder is called any more */
+    /**
+     * @param stopped runs when this actor and its children have stopped, so that no holder is called any more
+     */
     public record Stop(Runnable stopped) implements Command {}
 
     /**
-     * Stops; holders keep what they have, for another registry.
+     * Stops the registry. The holders keep their leases for the next one.
      *
-     * @param left run when no holder is called any more
+     * @param left runs when no holder is called any more
      */
     public record Leave(Runnable left) implements Command {}
 
@@ -204,7 +206,9 @@ public final class GatewayRegistry {
         return entry.actor;
     }
 
-    /** Children are told first: one that its parent stops tells its holders that their writer is lost. */
+    /**
+     * The children are told first, because a child that its parent stops tells its holders that their writer is lost.
+     */
     private Behavior<Command> leave(Runnable left) {
         if (databases.isEmpty()) {
             return Behaviors.stopped(left::run);
@@ -232,7 +236,7 @@ public final class GatewayRegistry {
         }
     }
 
-    /** A child that has seen every checkout sent to it and holds none is not needed. */
+    /** Stops a child that has handled every checkout that it was sent, and has no holder left. */
     private void onEmptied(Emptied emptied) {
         Entry entry = databases.get(emptied.databaseId());
         if (entry != null && entry.checkouts == emptied.checkouts()) {

@@ -22,42 +22,47 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 public sealed interface LeaseCommand extends GatewayMessage {
 
-    /** Name of the asking Gateway, unique in the cluster and per start. */
+    /** The name of the sending Gateway. It is unique in the cluster, and changes with each start. */
     String gateway();
 
     /**
-     * @param onlyIfAwake the clients that want it are no reason to wake the database: refused if it sleeps
-     * @param since       when the first of them began to wait, if that is known: databases start in this order
+     * @param onlyIfAwake whether a sleeping database refuses the request instead of waking
+     * @param since when the first client began to wait, if that is known; databases start in this order
      */
     record Acquire(String gateway, boolean onlyIfAwake, Optional<Instant> since, ActorRef<LeaseEvent> replyTo)
             implements LeaseCommand {}
 
     /**
-     * Keeps the lease; makes it again if the database has forgotten it and the generation is still its writer.
+     * Renews the lease. A database that has forgotten it creates it again, if the generation is still its writer.
      *
      * @param connections client connections that count as activity (not those of metrics exporters and health checks)
-     * @param waiting     clients that have waited for a server connection for longer than it takes to open one
-     * @param idle        how many of the connections ask for nothing and hold nothing: they do not keep the database awake
-     * @param replyTo     told {@link LeaseEvent.Revoked} if the generation is not the writer any longer
+     * @param waiting clients that have waited for a server connection for longer than it takes to open one
+     * @param idle how many of the connections ask for nothing and hold nothing: they do not keep the database awake
+     * @param replyTo told {@link LeaseEvent.Revoked} if the generation is not the writer any longer
      */
     record Renew(String gateway, int generation, int connections, int waiting, int idle, ActorRef<LeaseEvent> replyTo)
             implements LeaseCommand {}
 
     /**
-     * While frozen: what still uses the writer.
+     * Reports during a freeze what still uses the writer.
      *
-     * @param freeze  number of the freeze
-     * @param running transactions
-     * @param pinned  sessions that hold something that only their server connection has
-     * @param listens whether a listener waits for the word that all Gateways have drained; false from release 0.6.0
+     * @param freeze number of the freeze
+     * @param running the number of running transactions
+     * @param pinned sessions that hold something that only their server connection has
+     * @param listens whether a listener waits for the message that all Gateways have drained; false from release 0.6.0
      */
     record Draining(String gateway, int generation, int freeze, int running, int pinned, boolean listens)
             implements LeaseCommand {}
 
-    /** The leased writer could not be connected to. Whoever runs it is to see whether it answers anybody. */
+    /**
+     * The Gateway could not connect to the leased writer. The database should check whether that writer still answers.
+     */
     record Unanswered(String gateway) implements LeaseCommand {}
 
-    /** Gives a lease back. With {@link #ANY_GENERATION}: whatever there is, an Acquire not yet answered included. */
+    /**
+     * Returns a lease. With {@link #ANY_GENERATION}, it returns any lease, and also withdraws an Acquire that has no
+     * answer yet.
+     */
     record Release(String gateway, int generation) implements LeaseCommand {
         public static final int ANY_GENERATION = 0;
     }

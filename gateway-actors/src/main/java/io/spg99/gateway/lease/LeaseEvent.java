@@ -10,27 +10,30 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface LeaseEvent extends GatewayMessage {
 
     /**
-     * A writer is coming up there, or gets ready to follow the one that is used. Gives no right to use it: a Gateway may connect and log in, but nothing of what the server
-     * answers may reach a client, and nothing of a client the server, before {@link Granted} for the same generation. Not
-     * said reliably, and not taken back: a generation that fails is followed by another one, or by {@link Refused}.
+     * A writer is starting at this location, or is preparing to replace the current one. This gives no right to use it.
+     * A Gateway may connect and log in, but must pass nothing between the server and a client before {@link Granted}
+     * for the same generation. This event may be lost, and is never withdrawn: a generation that fails is followed by
+     * another one, or by {@link Refused}.
      */
     record Coming(int generation, WriterLocation writer) implements LeaseEvent {}
 
     /**
-     * Said again when the share changes.
+     * Grants a lease. It is sent again when the Gateway's share changes.
      *
-     * @param ttl               the Gateway renews within this time, or the lease is taken to be given back
-     * @param serverConnections connections that this Gateway may have open to the writer
+     * @param ttl the lease expires unless the Gateway renews it within this time
+     * @param serverConnections how many connections this Gateway may open to the writer
      */
     record Granted(int generation, WriterLocation writer, Duration ttl, int serverConnections) implements LeaseEvent {}
 
     /**
-     * No transaction may begin; those that run go on.
+     * No transaction may begin, and running ones continue.
      *
-     * @param freeze larger than that of any freeze of this lease before
-     * @param limit  after it everything goes on, whether or not that is said
-     * @param askedBy who is told of the draining; empty: the database. Words to a database that moves to another node reach it there only
-     * @param allDrained nothing has run on any Gateway since the last freeze, so listeners can take their last notifications
+     * @param freeze larger than that of any earlier freeze of this lease
+     * @param limit after this time the Gateway resumes, even without a message
+     * @param askedBy receives the reports of the draining; if it is empty, the database does. Messages to a database
+     *     that is moving would reach it only on its next node
+     * @param allDrained nothing has run on any Gateway since the last freeze, so listeners can take their last
+     *     notifications
      */
     record Frozen(
             int generation,
@@ -40,14 +43,14 @@ public sealed interface LeaseEvent extends GatewayMessage {
             boolean allDrained)
             implements LeaseEvent {}
 
-    /** Transactions may begin again, whatever was said of this freeze or an earlier one. */
+    /** Transactions may begin again. This ends the freeze of this number and all earlier ones. */
     record Resumed(int generation, int freeze) implements LeaseEvent {}
 
     /** Why a writer may not be used any longer. */
     enum Reason {
         /** The compute died or was lost; a new generation follows. */
         WRITER_LOST,
-        /** Stopped by request; the next Acquire wakes it again. */
+        /** The writer was stopped on request. The next Acquire wakes the database again. */
         STOPPED,
         /** The database is deleted, or its owner has terminated its sessions. All sessions end. */
         DELETED
@@ -55,7 +58,10 @@ public sealed interface LeaseEvent extends GatewayMessage {
 
     record Revoked(int generation, Reason reason) implements LeaseEvent {}
 
-    /** There will be no writer: deleted, in error. The three fields go to the client as they are. */
+    /**
+     * There will be no writer, for example because the database is deleted or in error. The client gets the three
+     * fields unchanged.
+     */
     record Refused(String sqlState, String message, String hint) implements LeaseEvent {
         public Refused {
             message = MessageBounds.text(message);

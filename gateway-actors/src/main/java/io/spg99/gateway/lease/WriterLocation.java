@@ -4,17 +4,17 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Optional;
 
 /**
- * Where a writer takes connections.
+ * Where a writer accepts connections.
  *
- * @param host, port TLS, with the Gateway's client certificate
- * @param socket     path of its Unix socket, for a Gateway on the same machine; whether that is so shows when it looks
+ * @param host together with {@code port}, the address for TLS with the Gateway's client certificate
+ * @param socket the path of its Unix socket, for a Gateway that finds it on its own machine
  */
 public record WriterLocation(
         String host,
         int port,
         @JsonProperty("securedSocket") Optional<String> socket) {
 
-    /** For who is on another machine. */
+    /** Returns the location for a Gateway on another machine, which cannot use the socket. */
     public WriterLocation fromAfar() {
         return new WriterLocation(host, port, Optional.empty());
     }

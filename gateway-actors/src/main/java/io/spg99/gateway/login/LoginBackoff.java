@@ -12,27 +12,31 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the password check of a login waits, by the address it comes from: longer with each wrong password from there. A
- * right password waits as long, or its being right would show in the time. Users that have logged in from an address do not wait
- * there, as long as it is not their own password that is guessed. Any thread.
+ * Delays the password check of a login by its source address. The delay grows with each wrong password from that
+ * address. A correct password waits as long, because the timing would otherwise reveal it. A user that has logged in
+ * from an address does not wait there, unless its own password is being guessed. Any thread may call this class.
  *
- * <p>The wait counts from the last wrong password. So each connection of a guesser gets one check in that time, whenever it comes
- * or leaves, while a client that comes later does not wait in vain. Checking sooner and delaying only the refusal would not do,
- * because a guesser need not wait for that.
+ * <p>The wait counts from the last wrong password. So each connection of a guesser gets one check in that time,
+ * whenever it comes or leaves, while a client that comes later does not wait in vain. Checking sooner and delaying only
+ * the refusal would not do, because a guesser need not wait for that.
  */
 public final class LoginBackoff {
 
     /**
-     * @param freeFailures  wrong passwords of an address before anything waits
-     * @param first         wait after that; it doubles with each wrong password
-     * @param longest       the wait grows no further
-     * @param forgetAfter   time without a wrong password after which an address begins anew
-     * @param maxAddresses  remembered; the longest unused is forgotten for a new one. Also bounds the users remembered
+     * @param freeFailures the wrong passwords from an address before any delay applies
+     * @param first the first delay; it doubles with each further wrong password
+     * @param longest the longest delay
+     * @param forgetAfter the time without a wrong password after which an address is forgotten
+     * @param maxAddresses the most addresses that are remembered; a new one evicts the least recently used. It also
+     *     bounds the remembered users
      */
     public record Settings(
             int freeFailures, Duration first, Duration longest, Duration forgetAfter, int maxAddresses) {}
 
-    /** An IPv4 address, or the network of an IPv6 address: who has one of its 2^64 addresses has them all. */
+    /**
+     * An IPv4 address, or the /64 network of an IPv6 address, because whoever has one address of that network has them
+     * all.
+     */
     private record Source(long bits, boolean ipv6) {}
 
     /** @param database the only one for which the user has shown a password, or {@link #ANY_DATABASE} */
@@ -70,7 +74,7 @@ public final class LoginBackoff {
         known = new Bounded<>(settings.maxAddresses());
     }
 
-    /** Wait before the password of this user is checked. */
+    /** Returns the delay before the password of this user is checked. */
     public Duration delay(@Nullable SocketAddress remote, String user) {
         return delay(remote, user, ANY_DATABASE);
     }
@@ -123,7 +127,10 @@ public final class LoginBackoff {
                 (before, first) -> isForgotten(before) ? first : new Failures(before.count() + 1, now));
     }
 
-    /** The password was right. What others failed with counts on: a user of one's own is no way around the wait. */
+    /**
+     * Records a correct password. The address keeps its failures, so an attacker cannot avoid the delay by logging in
+     * as a user of their own.
+     */
     public void succeeded(@Nullable SocketAddress remote, String user) {
         succeededOnlyFor(remote, user, ANY_DATABASE);
     }
@@ -133,7 +140,7 @@ public final class LoginBackoff {
         known.put(new Known(source(remote), user, database), true);
     }
 
-    /** Whatever is not an Internet address is one source. */
+    /** All addresses that are not IP addresses count as one source. */
     private static Source source(@Nullable SocketAddress remote) {
         InetAddress address = remote instanceof InetSocketAddress internet ? internet.getAddress() : null;
         if (address == null) {

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Arrays;
 
-/** Verifiers for users that do not exist: always the same for a name, so that asking twice tells nothing. */
+/** Makes verifiers for users that do not exist. A name always gets the same one, so asking twice reveals nothing. */
 public final class MockVerifiers {
 
     private static final int SALT_BYTES = 16;
@@ -20,7 +20,7 @@ public final class MockVerifiers {
         this.secret = secret;
     }
 
-    /** No password fits it. */
+    /** Returns a verifier that no password matches. */
     public ScramVerifier of(String user) {
         byte[] seed = Sha256.hmac(secret, user.getBytes(StandardCharsets.UTF_8));
         byte[] key = Sha256.hmac(seed, secret);

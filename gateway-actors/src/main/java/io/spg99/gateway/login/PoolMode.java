@@ -5,7 +5,9 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** For how long a client keeps its server connection: what a database's clients get unless they ask for the other. */
+/**
+ * How long a client keeps its server connection. A database has a default mode, and a client can ask for the other one.
+ */
 public enum PoolMode {
     TRANSACTION("transaction"),
     SESSION("session");
@@ -16,7 +18,7 @@ public enum PoolMode {
         this.word = word;
     }
 
-    /** As in the API, and in {@code options=-c spg99.pool_mode=…}. */
+    /** Returns the name in the API, and in {@code options=-c spg99.pool_mode=…}. */
     @JsonValue
     public String word() {
         return word;

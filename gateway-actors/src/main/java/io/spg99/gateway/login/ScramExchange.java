@@ -83,7 +83,7 @@ public final class ScramExchange {
         this.serverNonce = serverNonce;
     }
 
-    /** What is offered: there is a channel to bind to only in TLS. */
+    /** Returns the mechanisms to offer. Channel binding needs TLS. */
     public static List<String> mechanisms(boolean encrypted) {
         return encrypted ? List.of(SCRAM_PLUS, SCRAM) : List.of(SCRAM);
     }
@@ -133,7 +133,7 @@ public final class ScramExchange {
     }
 
     /**
-     * client-final in, server-final out.
+     * Takes client-final and returns server-final.
      *
      * @throws ScramException 28P01 for a wrong password
      */
@@ -201,7 +201,7 @@ public final class ScramExchange {
         }
     }
 
-    /** One char per byte: what is hashed later is exactly what came. */
+    /** Decodes one character per byte, so that the later hash covers exactly the received bytes. */
     private static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }

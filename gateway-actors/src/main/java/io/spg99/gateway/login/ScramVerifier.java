@@ -4,10 +4,10 @@ import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What PostgreSQL stores for a password: enough to check it, not enough to use it. */
+/** What PostgreSQL stores for a password. It is enough to check the password, but not to log in with it. */
 public final class ScramVerifier {
 
-    /** PostgreSQL's default. Mock verifiers use it too: tenants' verifiers should. */
+    /** PostgreSQL's default. Mock verifiers use it, so tenants' verifiers should too. */
     public static final int DEFAULT_ITERATIONS = 4096;
 
     private static final Pattern FORM =
@@ -84,7 +84,7 @@ public final class ScramVerifier {
         return of(password, salt, iterations);
     }
 
-    /** PostgreSQL's form, as {@link #parse} reads it. A secret: never to be logged. */
+    /** Returns PostgreSQL's form, as {@link #parse} reads it. It is a secret, so never log it. */
     public String toStored() {
         Base64.Encoder base64 = Base64.getEncoder();
         return "SCRAM-SHA-256$" + iterations + ":" + base64.encodeToString(salt) + "$"

@@ -10,13 +10,13 @@ import java.util.regex.Pattern;
  * Describes a temporary login. Its user is no role of PostgreSQL: the Gateway maps it to one, in a single database.
  *
  * @param readOnly whether its sessions cannot write
- * @param person whose sign-in has made it
+ * @param person the person whose sign-in has made it
  * @param roleId the OID of its role; empty if it is the owner's, or if its key names the role
  */
 public record TemporaryLogin(
         String id, Instant expiresAt, boolean readOnly, Optional<String> person, Optional<Long> roleId) {
 
-    /** Hexadecimal digits. */
+    /** The number of hexadecimal digits of an ID. */
     public static final int ID_LENGTH = 20;
 
     private static final String PREFIX = "spg99_";
@@ -34,7 +34,10 @@ public record TemporaryLogin(
                 .replaceAll("?"));
     }
 
-    /** Returns a login's user. Its end tells the Gateway for which tenant a client counts before its password. */
+    /**
+     * Returns a login's user name. Its suffix tells the Gateway, before the password check, for which tenant the client
+     * counts.
+     */
     public static String user(String id, String tenantUser) {
         String qualified = PREFIX + id + "." + tenantUser;
         return USER.matcher(qualified).matches() ? qualified : PREFIX + id;
@@ -51,7 +54,7 @@ public record TemporaryLogin(
         return !role.startsWith("spg99") && !role.startsWith("pg_");
     }
 
-    /** Returns the end of a log line. */
+    /** Returns the suffix that names this login in a log line. */
     public String forLog() {
         return ", login=" + id + person.map(name -> ", person=\"" + name + "\"").orElse("");
     }

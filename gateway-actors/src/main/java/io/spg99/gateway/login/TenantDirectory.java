@@ -9,11 +9,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Port: who may log in: the tenants with their databases, and administrators. Wakes nothing. */
+/**
+ * Port: looks up who may log in, that is the tenants with their databases, and the administrators. It wakes no
+ * database.
+ */
 @FunctionalInterface
 public interface TenantDirectory {
 
-    /** Whoever connects to this database gets the admin console: no tenant's has this name. */
+    /** A client that connects to this database gets the admin console. No tenant's database has this name. */
     String CONSOLE = "spg99";
 
     /** A client appends this to a database's name to use its replicas. No database has a dot in its name. */
@@ -33,11 +36,14 @@ public interface TenantDirectory {
                 : new Shares.Holder("roles", user + " in " + name);
     }
 
-    /** Empty if there is no such tenant. Fails if the directory cannot be asked (answered with 57P03). */
+    /**
+     * Returns empty if there is no such tenant. It fails if the directory is unavailable, and the client then gets
+     * 57P03.
+     */
     CompletionStage<Optional<Tenant>> find(String pgUser);
 
     /**
-     * The same for a user who wants a certain database. The user may also be a role that the tenant has created there.
+     * Looks up a user who wants a certain database. The user may also be a role that the tenant has created there.
      * {@link Tenant#databases} need not have any other database. It is empty for a role of another database.
      */
     default CompletionStage<Optional<Tenant>> find(String user, String database) {

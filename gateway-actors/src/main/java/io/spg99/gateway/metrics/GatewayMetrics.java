@@ -8,7 +8,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The metrics of one Gateway. Their names are promised to users. */
+/** The metrics of one Gateway. Users rely on their names. */
 public final class GatewayMetrics {
 
     public final Counter backendTlsOk;

@@ -22,14 +22,14 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * <pre>
  * no writer  -- Acquire ------> waits; Demand to the database, once
- * no writer  -- WriterComing -> everybody waiting, and who Acquires from now on, is told; all wait on
+ * no writer  -- WriterComing -> the waiting Gateways, and later ones, are told and keep waiting
  * no writer  -- WriterReady --> writer; everybody waiting is granted
  * no writer  -- Acquire, only if awake -> Refused
  * writer     -- Acquire ------> granted
  * writer     -- WriterComing -> everybody with a lease is told, and may connect to the next one
  * writer     -- Renew --------> lease kept (or made again: an expiry or restart here is not the Gateway's fault)
  * writer     -- Freeze -------> frozen: every lease is told; Acquires of other Gateways wait
- * frozen     -- Draining -----> frozen; Drained to who froze, once nothing runs and nothing is pinned
+ * frozen     -- Draining -----> frozen; Drained to the sender of Freeze, once nothing runs and nothing is pinned
  * frozen     -- the same, with listeners -> frozen anew, so that they take their last notifications first
  * frozen     -- Resume, limit > writer; every lease is told
  * writer     -- WriterGone ---> no writer, not frozen; every lease revoked
@@ -40,16 +40,16 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 public final class ConnectionPools {
 
-    /** The first of the times that are watched has come. */
+    /** The earliest deadline has come. */
     private enum Due implements PoolsCommand.Private {
         INSTANCE
     }
 
     /**
      * @param connections counted client connections; empty until the Gateway's first Renew
-     * @param queue       clients that waited for a server connection at the last Renew
-     * @param idle        connections that do not keep the database awake
-     * @param expires     when it is taken to be given back
+     * @param queue clients that waited for a server connection at the last Renew
+     * @param idle connections that do not keep the database awake
+     * @param expires when the lease expires
      */
     private record Held(
             ActorRef<LeaseEvent> replyTo, Optional<Integer> connections, int queue, int idle, Instant expires) {}
@@ -58,10 +58,10 @@ public final class ConnectionPools {
     private record Waiter(ActorRef<LeaseEvent> replyTo, Instant expires) {}
 
     /**
-     * @param number  of this freeze, larger than any before
-     * @param until   when it ends by itself
+     * @param number larger than that of any earlier freeze
+     * @param until when it ends by itself
      * @param forListeners whether it follows a freeze that has drained
-     * @param drained whether that has been told
+     * @param drained whether Drained was sent
      */
     private record Freezing(
             int generation,
@@ -76,7 +76,7 @@ public final class ConnectionPools {
         }
     }
 
-    /** Expiries and the idle timeout are looked at this often at most. */
+    /** Expiries and the idle timeout are checked at most this often. */
     private static final Duration SHORTEST_WAIT = Duration.ofMillis(20);
 
     /** Pekko's timers refuse very long delays. */
@@ -93,7 +93,7 @@ public final class ConnectionPools {
     private final PoolsSettings settings;
     private final Clock clock;
     private final TimerScheduler<PoolsCommand> timers;
-    /** Reaches this actor while its database leaves the node, too. */
+    /** This reference reaches the actor even while its database leaves the node. */
     private final ActorRef<LeaseCommand.Draining> drainingHere;
 
     private final Map<String, Held> leases = new HashMap<>();
@@ -111,7 +111,7 @@ public final class ConnectionPools {
     private int freezes;
     /** What each Gateway last said of the freeze. */
     private final Map<String, LeaseCommand.Draining> draining = new HashMap<>();
-    /** The database knows that somebody waits. */
+    /** Whether the database was told that a Gateway waits. */
     private boolean demanded;
 
     /** The limit for all Gateways together. */
@@ -204,7 +204,7 @@ public final class ConnectionPools {
         } else if (writer.isPresent() && (freezing.isEmpty() || leases.containsKey(gateway))) {
             grant(gateway, acquire.replyTo(), writer.get());
         } else if (writer.isPresent()) {
-            // Nothing may begin between a grant and the word that the database is frozen.
+            // No transaction may begin between a grant and the message that the database is frozen.
             waiting.put(gateway, new Waiter(acquire.replyTo(), expiry()));
         } else {
             waiting.put(gateway, new Waiter(acquire.replyTo(), expiry()));
@@ -249,8 +249,8 @@ public final class ConnectionPools {
             if (renew.generation() <= Math.max(goneGeneration, current)) {
                 renew.replyTo().tell(new LeaseEvent.Revoked(renew.generation(), LeaseEvent.Reason.WRITER_LOST));
             }
-            // Otherwise we are younger than the lease and have not been told of the writer yet: the next Renew will
-            // tell.
+            // Otherwise this actor is younger than the lease, and does not know the writer yet. The next Renew settles
+            // it.
             return;
         }
         if (!leases.containsKey(renew.gateway()) && leases.size() + waiting.size() >= settings.maxGateways()) {

@@ -9,12 +9,12 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** What a Database actor tells its {@link ConnectionPools} child. */
 public sealed interface PoolsCommand {
 
-    /** A Gateway's word, passed on. */
+    /** A Gateway's lease command, which the Database actor passes on. */
     record FromGateway(LeaseCommand command) implements PoolsCommand {}
 
     /**
-     * A writer is coming up: those who wait are told, and those who begin to, until {@link WriterReady}, {@link WriterGone}
-     * or {@link Refuse}; and those who use another one. Nobody is granted anything.
+     * A writer is starting. The Gateways that wait or use another writer are told, and so are those that begin to wait
+     * before {@link WriterReady}, {@link WriterGone} or {@link Refuse}. No lease is granted.
      */
     record WriterComing(int generation, WriterLocation writer) implements PoolsCommand {}
 
@@ -22,25 +22,31 @@ public sealed interface PoolsCommand {
     record WriterReady(int generation, WriterLocation writer) implements PoolsCommand {}
 
     /**
-     * Transactions that run may finish, new ones and logins wait. Ended by {@link Resume}, by the limit, or with the writer.
-     * Without a writer it is thawed at once.
+     * Running transactions may finish, while new ones and logins wait. The freeze ends by {@link Resume}, at its limit,
+     * or with the writer. Without a writer it is thawed at once.
      *
-     * @param limit also of the safe window: who has not resumed or moved by then is overtaken
+     * @param limit also ends the safe window, so the sender must resume or switch the writer before it
      */
     record Freeze(Duration limit, ActorRef<FreezeEvent> replyTo) implements PoolsCommand {}
 
     /** Like {@link Freeze}, but a freeze that holds already is left alone, and the answer is then Thawed at once. */
     record FreezeForSleep(Duration limit, ActorRef<FreezeEvent> replyTo) implements PoolsCommand {}
 
-    /** Goes on at once, however far the freeze has come; who asked for it is told {@link FreezeEvent.Thawed} if it was not drained. */
+    /** Ends the freeze at once. If it has not drained, the actor that asked for it gets {@link FreezeEvent.Thawed}. */
     enum Resume implements PoolsCommand {
         INSTANCE
     }
 
-    /** The writer, or the one that was coming up, is gone: all its leases are revoked; new Acquires wait (or are refused after {@link Refuse}). */
+    /**
+     * The current or starting writer is gone. All its leases are revoked. New Acquires wait, or are refused after
+     * {@link Refuse}.
+     */
     record WriterGone(LeaseEvent.Reason reason) implements PoolsCommand {}
 
-    /** All generations up to this one have ended, though perhaps before there was anybody to tell: who holds a lease on one is told now. */
+    /**
+     * All generations up to this one have ended, perhaps before this actor existed. A Gateway with a lease on one of
+     * them is told now.
+     */
     record Ended(int generation) implements PoolsCommand {}
 
     /** From now on every Acquire, waiting or new, is answered with this. Undone by {@link WriterReady} or {@link Admit}. */
@@ -51,7 +57,9 @@ public sealed interface PoolsCommand {
         INSTANCE
     }
 
-    /** @param idleTimeout empty time after which {@link PoolsEvent.Idle} is sent; zero for never */
+    /**
+     * @param idleTimeout the time without use after which {@link PoolsEvent.Idle} is sent; zero for never
+     */
     record SetIdleTimeout(Duration idleTimeout) implements PoolsCommand {}
 
     /** Asks for {@link PoolsEvent.Idle} before the idle timeout has passed. There is no answer while a client is busy. */
@@ -64,7 +72,9 @@ public sealed interface PoolsCommand {
         INSTANCE
     }
 
-    /** @param serverConnections of all Gateways together, from now on */
+    /**
+     * @param serverConnections the new limit for all Gateways together
+     */
     record SetServerConnections(int serverConnections) implements PoolsCommand {}
 
     record GetActivity(ActorRef<PoolsEvent.Activity> replyTo) implements PoolsCommand {}

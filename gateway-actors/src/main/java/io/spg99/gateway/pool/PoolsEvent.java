@@ -5,15 +5,21 @@ import java.time.Instant;
 /** What the pools report to their database. */
 public sealed interface PoolsEvent {
 
-    /** Somebody waits and there is no writer: wake up. Sent once per wait, not once per waiter. */
+    /**
+     * A Gateway waits and there is no writer, so the database should wake. It is sent once per wait, not once per
+     * waiter.
+     */
     enum Demand implements PoolsEvent {
         INSTANCE
     }
 
-    /** A writer has been there for the idle timeout without a lease or a counted connection. */
+    /** No connection has kept the writer awake for the idle timeout. */
     record Idle(int generation) implements PoolsEvent {}
 
-    /** Clients of all Gateways that wait for a server connection, which are too few; sent when that changes. Zero at first. */
+    /**
+     * The number of clients, at all Gateways, that wait because server connections are too few. It is zero at first,
+     * and is sent at each change.
+     */
     record Queue(int clients) implements PoolsEvent {}
 
     /**

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  */
 public final class ReplicationCommands {
 
-    /** The decision needs at most so many bytes from the beginning of a query. */
+    /** The decision needs at most this many bytes from the beginning of a query. */
     public static final int HEAD_BYTES = 4_096;
 
     /** The plugins that send nothing beyond the quorum. PostgreSQL would load any other name as a library. */

@@ -24,14 +24,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 
 /**
- * What a Gateway has of its cluster for as long as its node is a member.
+ * The parts of a Gateway that exist only while its node is a member of the cluster.
  *
- * @param tenants  who may log in
+ * @param tenants tells who may log in
  * @param registry holds the leases
- * @param cancels  takes cancel requests that reached other Gateways
- * @param signals  takes the signals that SQL at other Gateways sends to this one's clients
- * @param clients  answers the API's questions about this Gateway's clients
- * @param reload   looks for other certificates, again and again
+ * @param cancels takes cancel requests that reached other Gateways
+ * @param signals takes the signals that SQL at other Gateways sends to this one's clients
+ * @param clients answers the API's questions about this Gateway's clients
+ * @param reload the periodic check for changed certificates
  */
 record ClusterLink(
         ActorSystem<?> system,
@@ -96,7 +96,7 @@ record ClusterLink(
         return left;
     }
 
-    /** All but the leases, which are given back when the last client has gone. */
+    /** Stops everything but the leases, which are returned when the last client has gone. */
     void close() {
         reload.cancel();
         cancels.tell(CancelRelay.Stop.INSTANCE);

@@ -8,19 +8,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the limit of open files (RLIMIT_NOFILE; the JVM raises the soft one to the hard one) leaves for clients: at a
- * client too many there must still be descriptors for telling it so, for server connections and for whatever else the process does.
+ * Derives the limit of clients from that of open files (RLIMIT_NOFILE; the JVM raises the soft limit to the hard one).
+ * When the Gateway is full, descriptors must remain for refusing further clients, for server connections, and for the
+ * rest of the process.
  */
 final class DescriptorLimit {
 
     private static final Logger LOG = LoggerFactory.getLogger(DescriptorLimit.class);
 
-    /** Kept for everything but clients: this share of the limit, and no less than so many. */
+    /** The part of the limit, and the least number of descriptors, that is reserved for everything but clients. */
     private static final int RESERVED_SHARE = 8;
 
     private static final int LEAST_RESERVED = 64;
 
-    /** Of what is left for clients, at most this share for those that have not logged in. */
+    /** Clients that have not logged in get at most this part of the descriptors for clients. */
     private static final int PRE_AUTH_SHARE = 4;
 
     /** With fewer clients a Gateway is not worth starting. */
@@ -29,7 +30,7 @@ final class DescriptorLimit {
     private DescriptorLimit() {}
 
     /**
-     * The settings with limits that the descriptors of this process allow.
+     * Returns the settings with the limits that the descriptors of this process allow.
      *
      * @throws IOException if these are too few for a Gateway
      */

@@ -236,7 +236,7 @@ public final class GatewayServer {
                 cause);
     }
 
-    /** Listens on another address from now on. Connected clients stay. */
+    /** Listens on another address from now on. Connected clients stay connected. */
     public CompletionStage<Done> moveTo(String host, int port) {
         CompletableFuture<Done> moved = new CompletableFuture<>();
         bootstrap.bind(host, port).addListener(bound -> {
@@ -313,8 +313,8 @@ public final class GatewayServer {
     }
 
     /**
-     * Stops accepting, tells every session, and ends when all connections are closed; those that are not after the timeout
-     * are cut. A second call waits for the first.
+     * Stops accepting, tells every session, and completes when all connections are closed. Those that are still open
+     * after the timeout are cut. A second call waits for the first.
      */
     public CompletionStage<Done> stop(Duration timeout) {
         if (!stopping.compareAndSet(false, true)) {
@@ -342,7 +342,7 @@ public final class GatewayServer {
             clients.leaveIfIdle();
         }
         if (late || clients.size() == 0) {
-            // The loops do what they were given before they end.
+            // The loops run their queued tasks before they end.
             pools.publishTraffic();
             // The actor system may be gone already, in which case the Stop gets no reply.
             loops.schedule(this::stopLoops, 1, TimeUnit.SECONDS);

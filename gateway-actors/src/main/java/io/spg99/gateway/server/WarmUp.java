@@ -12,19 +12,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does once, in memory and for nobody, what every login needs: a TLS handshake and a password check. Otherwise the first
- * client of a JVM waits for classes and native code to be loaded, while its database wakes up in less time than that.
+ * Runs a TLS handshake and a password check once in memory. Otherwise the first client of a JVM would wait for classes
+ * and native code to load, which takes longer than the wake of its database.
  */
 final class WarmUp {
 
     private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
 
-    /** Flights from one side to the other; a handshake of TLS 1.3 has three. */
+    /** The most flights between the two sides. A handshake of TLS 1.3 has three. */
     private static final int FLIGHTS = 6;
 
     private WarmUp() {}
 
-    /** Never fails: that this login comes to nothing is certain, only where is not. Takes about 100 ms in a new JVM. */
+    /**
+     * Never throws. The trial login is certain to fail at some step, which does not matter. It takes about 100 ms in a
+     * new JVM.
+     */
     static void run(TlsContexts tls, GatewaySettings settings, MockVerifiers mocks) {
         try {
             handshake(tls, settings.tls().backendName());
@@ -34,7 +37,10 @@ final class WarmUp {
         }
     }
 
-    /** Both contexts against each other. Mostly ended by the client's side, which does not trust this server. */
+    /**
+     * Runs the two contexts against each other. The client's side usually ends the handshake, because it does not trust
+     * this server.
+     */
     private static void handshake(TlsContexts tls, String name) {
         EmbeddedChannel server = new EmbeddedChannel();
         EmbeddedChannel client = new EmbeddedChannel();
@@ -51,7 +57,7 @@ final class WarmUp {
         }
     }
 
-    /** The failure that ends it stays in the channel where it happens: nobody asks for it. */
+    /** A failure of the handshake stays in its channel, and is ignored. */
     private static void pass(EmbeddedChannel from, EmbeddedChannel to) {
         for (Object bytes = from.readOutbound(); bytes != null; bytes = from.readOutbound()) {
             to.pipeline().fireChannelRead(bytes);

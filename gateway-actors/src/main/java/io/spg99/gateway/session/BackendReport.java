@@ -7,21 +7,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a backend says of its session with the answer to a transaction. The first comment in the source of the library
- * {@code spg99_session} has the format.
+ * The state of its session that a backend reports at the end of a transaction. The first comment in the source of the
+ * library {@code spg99_session} has the format.
  *
- * @param asks      occasions to ask for what is not in here: channels, prepared statements, temporary objects
- * @param defaults  changes of what new sessions begin with
- * @param sequences reads of what was last taken from a sequence
- * @param hidden    things that nobody can be asked for
- * @param loads     libraries loaded on demand
- * @param locks     advisory locks of the session are held
- * @param cursors   cursors WITH HOLD are open
- * @param buffers   the backend has a temporary schema, and {@code temp_buffers} may be fixed
- * @param tracks    the backend sends each change of statements, channels and sequence values; see {@link #CHANGE}
- * @param exceeds   the settings exceed the library's limit and are left out
- * @param settings  what is set in it
- * @param replaced  defaults as they were before the last change of any
+ * @param asks counts the reasons to query for what the report lacks: channels, prepared statements, temporary objects
+ * @param defaults counts the changes of the defaults for new sessions
+ * @param sequences counts the calls of currval and lastval
+ * @param hidden counts the changes of state that no query can show
+ * @param loads counts the libraries that were loaded on demand
+ * @param locks the session holds advisory locks
+ * @param cursors cursors WITH HOLD are open
+ * @param buffers the backend has a temporary schema, and {@code temp_buffers} may be fixed
+ * @param tracks the backend sends each change of statements, channels and sequence values; see {@link #CHANGE}
+ * @param exceeds the settings exceed the library's limit and are left out
+ * @param settings the session's settings
+ * @param replaced the defaults as they were before the last change
  */
 public record BackendReport(
         long asks,
@@ -41,10 +41,10 @@ public record BackendReport(
     static final BackendReport NONE =
             new BackendReport(0, 0, 0, 0, 0, false, false, false, false, false, SessionSettings.NONE, Map.of());
 
-    /** The parameter by whose name it comes; no client is shown that. */
+    /** The parameter that has the report. No client is shown it. */
     public static final String PARAMETER = "spg99.session";
 
-    /** What a startup packet says to have it. */
+    /** The startup parameter that asks for the report. */
     public static final String WANTED = "spg99.session_report";
 
     /** The startup parameter that says whether clients share the connection: {@code shared} or {@code dedicated}. */
@@ -63,7 +63,7 @@ public record BackendReport(
         return count.lookingAt() ? Long.parseLong(count.group(1)) : 0;
     }
 
-    /** Empty if it is of another version, or damaged. */
+    /** Returns empty if the text is of another version, or damaged. */
     public static Optional<BackendReport> parse(String text) {
         int flags = text.indexOf("flags=");
         int end = flags < 0 ? -1 : text.indexOf(' ', flags);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** A map of values that can be learned again. It starts over when it is full, and does not keep large entries. */
 final class BoundedCache<K, V> {
 
-    /** Room for some hundred entries of the usual size. */
+    /** This is enough for a few hundred entries of the usual size. */
     static final int MAX_BYTES = 512 << 10;
 
     private static final int MAX_ENTRY_BYTES = MAX_BYTES / 16;

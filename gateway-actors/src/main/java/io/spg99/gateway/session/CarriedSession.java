@@ -15,30 +15,33 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * What a client's session consists of apart from connections, and how it is put up on a server connection. What the client did
- * there is learned from the backend: by its report, and by its answer where the report says that there is something to ask for.
+ * The state of a client's session that moves between server connections, and the steps that restore it on one. The
+ * Gateway learns that state from the backend's report, and from a query if the report calls for one.
  */
 public final class CarriedSession {
 
-    /** What is to be done after a transaction. */
+    /** What the Gateway must do after a transaction. */
     public enum Next {
-        /** All is known. */
+        /** The session's state is known. */
         NOTHING,
-        /** PostgreSQL has to be asked. */
+        /** The Gateway must query PostgreSQL for the session's state. */
         ASK
     }
 
     private final UnaryOperator<SessionSettings> interned;
     private final Consumer<PinReason> pinned;
 
-    /** As the client's startup packet has them; what RESET goes back to. */
+    /** The settings of the client's startup packet, to which RESET returns. */
     private SessionSettings base;
-    /** As the session has them. */
+    /** The session's current settings. */
     private SessionSettings settings;
 
     private final SessionMemory memory;
     private final SqlStatements prepared;
-    /** Those of them that could not be prepared again on a backend that does not track: a table is gone. */
+    /**
+     * The statements that could not be prepared again on a backend that does not track, for example because a table is
+     * gone.
+     */
     private final Map<String, String> unprepared = new HashMap<>();
 
     private final Channels channels;
@@ -50,18 +53,18 @@ public final class CarriedSession {
     private boolean answerTooLarge;
 
     private final Set<PinReason> held = EnumSet.noneOf(PinReason.class);
-    /** Of them, what lasts until the session ends. */
+    /** The reasons to pin that last until the session ends. */
     private final Set<PinReason> lasting = EnumSet.noneOf(PinReason.class);
 
-    /** What its backend said when it was put up there, or was looked at last. */
+    /** The backend's report when the session was restored there, or was last inspected. */
     private BackendReport seen = BackendReport.NONE;
-    /** It has a temporary schema, so it does not notice that a server connection has one too. */
+    /** Whether the session has a temporary schema, and so would not notice that a server connection has one too. */
     private boolean buffers;
 
     /**
-     * @param base     settings of the startup packet
-     * @param interned gives the one of equal settings that all share
-     * @param pinned   told of each reason when it begins
+     * @param base settings of the startup packet
+     * @param interned returns the shared instance of equal settings
+     * @param pinned is called with each reason when it begins to apply
      */
     public CarriedSession(
             SessionSettings base,
@@ -93,7 +96,7 @@ public final class CarriedSession {
         return settings;
     }
 
-    /** What keeps it on its server connection. */
+    /** Returns the reasons that pin the session to its server connection. */
     public Set<PinReason> held() {
         return held;
     }
@@ -106,7 +109,7 @@ public final class CarriedSession {
         return lasting.contains(reason);
     }
 
-    /** From now on until it ends. */
+    /** Pins the session for this reason until it ends. */
     public void keep(PinReason reason) {
         lasting.add(reason);
         hold(reason, true);
@@ -150,14 +153,14 @@ public final class CarriedSession {
         return server.settings().equals(settings) && server.prepared().equals(prepared.texts());
     }
 
-    /** A new session would notice what others have left in that server connection. */
+    /** Returns false if a new session would notice what others have left in that server connection. */
     public boolean suits(ServerSession server) {
         return buffers || !server.report().buffers();
     }
 
-    // ---- putting it up
+    // ---- restoring it
 
-    /** What has to be run there, in this order. */
+    /** Returns the steps that restore the session on this connection, in their order. */
     public List<RestorationStep> missingOn(ServerSession server) {
         if (matches(server) && server.listening() == listens()) {
             return List.of();
@@ -207,7 +210,10 @@ public final class CarriedSession {
         return step.kind() == RestorationStep.Kind.SETTING && !settings.has(step.name());
     }
 
-    /** It could not be done there. Stock PostgreSQL would live on with what it has; so does the session, without it. */
+    /**
+     * Handles a step that the server has refused. The session continues without that part, as it would on stock
+     * PostgreSQL.
+     */
     public void refused(RestorationStep step) {
         switch (step.kind()) {
             case SETTING -> {
@@ -219,9 +225,9 @@ public final class CarriedSession {
         }
     }
 
-    /** All that is not refused has been run there. */
+    /** Records that all steps which were not refused have run on this connection. */
     public void putUp(ServerSession server) {
-        // The backend says values as they are, whatever was written: 8MB is 8192.
+        // The backend reports values in its own spelling: 8MB becomes 8192.
         base = interned.apply(base.spelled(settings, server.settings()));
         settings = server.settings();
         recordOn(server);
@@ -340,7 +346,7 @@ public final class CarriedSession {
         return now.asks() == before.asks() && !held.contains(PinReason.NOT_UNDERSTOOD) ? Next.NOTHING : Next.ASK;
     }
 
-    /** Of what may end while the session goes on. */
+    /** Sets or clears a reason to pin that can end while the session goes on. */
     public void hold(PinReason reason, boolean there) {
         if (!there) {
             held.remove(reason);

@@ -45,7 +45,7 @@ public record LoginReport(
      */
     public record Defaults(Map<String, String> values, Map<String, String> underlying) {}
 
-    /** Empty if the text is damaged. */
+    /** Returns empty if the text is damaged. */
     public static Optional<LoginReport> parse(String text) {
         Matcher head = HEAD.matcher(text);
         if (!head.lookingAt()) {

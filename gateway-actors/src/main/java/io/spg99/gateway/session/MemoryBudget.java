@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A number of bytes that several users share: the databases of a Gateway, or the sessions of a database. A share may
- * grow only while it leaves as much free as it has taken, so that a greedy one always leaves room for a modest one.
- * May be used from any thread.
+ * grow only while it leaves as much free as it has taken, so a large share always leaves room for a small one. May be
+ * used from any thread.
  */
 public final class MemoryBudget {
 

@@ -24,7 +24,7 @@ public record NotificationReport(long previous, long commits, boolean last) {
 
     private static final Pattern FORMAT = Pattern.compile("(\\d{1,10}) (\\d{1,18})( last)?");
 
-    /** Empty if the text is damaged. */
+    /** Returns empty if the text is damaged. */
     public static Optional<NotificationReport> parse(String text) {
         Matcher parts = FORMAT.matcher(text);
         return parts.matches()

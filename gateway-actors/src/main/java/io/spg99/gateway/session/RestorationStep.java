@@ -14,14 +14,17 @@ public record RestorationStep(Kind kind, String name, String sql) {
         return "/*spg99.deferred*/" + sql;
     }
 
-    /** What is lost if it cannot be done. */
+    /** The part of the session that is lost if the step fails. */
     public enum Kind {
-        /** Who the client is: without it nothing of its own may run. */
+        /** The client's role. No statement of the client may run without it. */
         ROLE,
         SETTING,
-        /** A statement of SQL's PREPARE. Runs by itself, as PostgreSQL keeps the whole text of a query. */
+        /**
+         * A statement of SQL's PREPARE. It runs in a query of its own, because PostgreSQL keeps the whole text of the
+         * query.
+         */
         STATEMENT,
-        /** What can only fail with the connection, or because it is done already. */
+        /** A step that fails only if the connection does, or if it has run already. */
         OTHER
     }
 }

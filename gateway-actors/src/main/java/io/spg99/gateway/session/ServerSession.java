@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the session in a server connection consists of, as far as it is known. */
+/** The known state of the PostgreSQL session in a server connection. */
 public final class ServerSession {
 
     private SessionSettings settings = SessionSettings.NONE;
@@ -16,7 +16,7 @@ public final class ServerSession {
 
     private BackendReport report = BackendReport.NONE;
 
-    /** What is set in it, beyond what it began with. */
+    /** Returns the settings that differ from those at the login. */
     public SessionSettings settings() {
         return settings;
     }
@@ -56,7 +56,7 @@ public final class ServerSession {
         return report.hidden() > 0;
     }
 
-    /** The last that its backend said. */
+    /** Returns the backend's last report. */
     public BackendReport report() {
         return report;
     }
@@ -66,7 +66,7 @@ public final class ServerSession {
         settings = interned;
     }
 
-    /** DISCARD ALL has run. The backend has said what is set. */
+    /** DISCARD ALL has run. The backend has already reported the settings that remain. */
     public void discarded() {
         forgetPrepared();
         listening = false;

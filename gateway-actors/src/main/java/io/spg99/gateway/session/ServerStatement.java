@@ -5,12 +5,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text that is prepared, as server connections know it: under a name of the Gateway's, shared by all clients that
- * prepared the same text under the same conditions.
+ * A prepared statement as server connections know it. It has a name that the Gateway has chosen, and is shared by all
+ * clients that have prepared the same text under the same conditions.
  */
 public final class ServerStatement {
 
-    /** No client would choose a name that begins so. */
+    /** No client would choose a name with this prefix. */
     public static final String PREFIX = "spg99:";
 
     private static final byte[] NO_BODY = new byte[0];
@@ -29,7 +29,7 @@ public final class ServerStatement {
     int references;
     /** How often clients have sent a Parse of this text. */
     long parses;
-    /** Under which the cache shares it; null if it belongs to one client. */
+    /** The key under which the cache shares it; null if it belongs to one client. */
     StatementCache.@Nullable Key key;
 
     /** @param body null if it is not kept */
@@ -40,13 +40,13 @@ public final class ServerStatement {
         this.effects = effects;
     }
 
-    /** The name on a server connection. Not to be changed. */
-    @SuppressWarnings("EI_EXPOSE_REP") // Written to a buffer for every Bind: a copy each time would be waste.
+    /** Returns the name on a server connection. The caller must not change the array. */
+    @SuppressWarnings("EI_EXPOSE_REP") // Every Bind needs it, so it is not copied.
     public byte[] name() {
         return name;
     }
 
-    /** Not to be changed. */
+    /** The caller must not change the array. */
     public byte[] body() {
         return body;
     }

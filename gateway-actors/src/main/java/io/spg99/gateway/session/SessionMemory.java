@@ -48,7 +48,7 @@ public final class SessionMemory {
         }
     }
 
-    /** Not counted, for each use. */
+    /** This many bytes of each use are not counted. */
     static final int FREE_BYTES = 4_096;
 
     private final Budgets budgets;

@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What PostgreSQL answers when it is asked what a session holds. */
+/** The result of the query for a session's state. */
 public final class SessionReport {
 
-    /** The tenant's own limit may be a matter of microseconds. */
+    /** The tenant's own statement_timeout may be too short for the query. */
     private static final String WITHOUT_LIMIT = "SET LOCAL statement_timeout = 0;";
 
     /**
@@ -46,12 +46,12 @@ public final class SessionReport {
     private final Map<String, String> prepared = new HashMap<>();
     private final Set<PinReason> reasons = EnumSet.noneOf(PinReason.class);
 
-    /** The question for what this backend does not say by itself. */
+    /** Returns the query for the state that this backend does not report by itself. */
     public static String question(ServerSession server) {
         return server.tracks() ? TEMPORARY : HELD;
     }
 
-    /** The answer. */
+    /** Parses the rows of the answer. */
     public static SessionReport of(List<List<String>> rows) {
         SessionReport report = new SessionReport();
         rows.forEach(report::row);
@@ -80,7 +80,10 @@ public final class SessionReport {
         return new String(HexFormat.of().parseHex(hexadecimal), StandardCharsets.UTF_8);
     }
 
-    /** PostgreSQL keeps the text it was sent: it can be sent again if it holds the PREPARE alone, in ASCII. */
+    /**
+     * PostgreSQL keeps the text that it was sent. That text can be sent again only if it is in ASCII, and has nothing
+     * but the PREPARE.
+     */
     private static boolean canBePrepared(String sql) {
         ByteBuf bytes = Unpooled.wrappedBuffer(sql.getBytes(StandardCharsets.UTF_8));
         SqlScanner scanner = new SqlScanner();
@@ -92,7 +95,7 @@ public final class SessionReport {
                 && sql.chars().allMatch(c -> c < 0x80);
     }
 
-    /** Channels listened to. */
+    /** Returns the channels on which the session listens. */
     public List<String> channels() {
         return List.copyOf(channels);
     }

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Parameters set in a session that differ from what PostgreSQL starts one with; immutable. Names are lower case except as
- * PostgreSQL wrote them, values as {@code set_config} takes them.
+ * The parameters of a session that differ from PostgreSQL's initial values. It is immutable. Names are in lower case
+ * unless PostgreSQL has spelled them otherwise, and values are as {@code set_config} takes them.
  */
 public final class SessionSettings {
 
     public static final SessionSettings NONE = new SessionSettings(Map.of());
 
-    /** What the meaning of a text depends on when it is prepared: its encoding, and how literals are read. */
+    /** The parameters on which the meaning of a prepared text depends: its encoding, and how literals are read. */
     private static final Set<String> PARSING = Set.of(
             "client_encoding",
             "datestyle",
@@ -40,20 +40,23 @@ public final class SessionSettings {
     /** The owner may set and reset these, but a role that it has switched to may not. */
     private static final Set<String> OF_THE_OWNER = Set.of("session_replication_role", "log_min_duration_statement");
 
-    /** Value of a parameter that no module has defined and that was set once: it reads '', and is not absent. */
+    /**
+     * Marks a parameter that no module has defined and that was once set. PostgreSQL then shows it as '', and not as
+     * absent.
+     */
     static final String EMPTIED = "\0";
 
-    /** A setting whose value is a list of such parameters, which the server connection is to know nothing of any more. */
+    /** Setting this to a list of such parameters makes the server connection forget them. */
     private static final String FORGET = "spg99.forget";
 
     /**
-     * A step on the way from one session to another.
+     * One step from one session's settings to another's.
      *
      * @param name the parameter
-     * @param call to be selected
+     * @param call the function call for a SELECT
      */
     public record Change(String name, String call) {
-        /** Who it is decides what the client may do: without it nothing else may run. */
+        /** Whether this step sets the role, which decides the client's rights. Nothing else may run if it fails. */
         public boolean decidesRights() {
             return name.equals(ROLE);
         }
@@ -95,7 +98,7 @@ public final class SessionSettings {
         return sum;
     }
 
-    /** As PostgreSQL compares names of parameters: only letters of ASCII have no case. */
+    /** Folds a parameter's name as PostgreSQL does, which ignores the case of ASCII letters only. */
     static String folded(String name) {
         StringBuilder folded = new StringBuilder(name);
         for (int i = 0; i < folded.length(); i++) {
@@ -127,7 +130,10 @@ public final class SessionSettings {
         return of(left);
     }
 
-    /** These, where they are among the asked with the value that was told of it: {@code 8MB} is told as {@code 8192}. */
+    /**
+     * Returns these settings in the server's spelling. A value that equals the one in {@code asked} is replaced by the
+     * one in {@code told}, such as {@code 8MB} by {@code 8192}.
+     */
     public SessionSettings spelled(SessionSettings asked, SessionSettings told) {
         Map<String, String> spelled = new TreeMap<>(values);
         spelled.replaceAll(
@@ -135,7 +141,7 @@ public final class SessionSettings {
         return of(spelled);
     }
 
-    /** These, and those of the base that are not among them. */
+    /** Returns these settings, with those of the base added where these have none. */
     public SessionSettings over(SessionSettings base) {
         if (base.values.isEmpty()) {
             return this;
@@ -145,14 +151,14 @@ public final class SessionSettings {
         return new SessionSettings(merged);
     }
 
-    /** Two texts prepared with the same of these mean the same. */
+    /** Returns a key of the settings that affect parsing. Equal texts with equal keys have the same meaning. */
     public String parsing() {
         return parsing;
     }
 
     /**
-     * The calls that make a session with these settings one with the wanted ones; none if it is one. A role is left first
-     * and taken last: it may not be allowed to do the rest.
+     * Returns the calls that turn these settings into the wanted ones. The role is reset first and set last, because it
+     * may lack the right for the other calls.
      */
     public List<Change> changesTo(SessionSettings wanted) {
         if (equals(wanted)) {
@@ -194,14 +200,14 @@ public final class SessionSettings {
         return changes;
     }
 
-    /** It is '' again when the transaction has ended. */
+    /** The parameter reads as '' again when the transaction has ended. */
     private Change emptied(String name) {
         return values.containsKey(name)
                 ? change(name, "NULL")
                 : new Change(name, "pg_catalog.set_config(" + literal(name) + ", '', true)");
     }
 
-    /** Sets a parameter to what it is here, whatever it is now. */
+    /** Returns the change that gives a parameter its value in these settings, whatever the server has now. */
     public Change restored(String name) {
         String value = values.get(name);
         return change(name, value == null ? "NULL" : literal(value));
@@ -215,7 +221,7 @@ public final class SessionSettings {
         return "pg_catalog.set_config(" + literal(name) + ", " + value + ", false)";
     }
 
-    /** In ASCII only, so that it means the same in every client encoding and with every setting. */
+    /** Quotes a value in ASCII only, so that it means the same in every client encoding and with every setting. */
     static String literal(String value) {
         StringBuilder out = new StringBuilder(value.length() + 8).append("E'");
         value.codePoints().forEach(c -> {

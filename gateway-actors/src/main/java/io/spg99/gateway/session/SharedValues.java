@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** What the sessions of one database have in common, kept once for all of them. */
+/** Stores the values that the sessions of one database have in common only once. */
 public final class SharedValues {
 
     private final BoundedCache<SessionSettings, SessionSettings> settings = new BoundedCache<>();
@@ -20,7 +20,7 @@ public final class SharedValues {
 
     private record Login(String role, SessionSettings base) {}
 
-    /** Valid for one generation. */
+    /** These are valid for one generation. */
     private final BoundedCache<Login, Welcome> welcomes = new BoundedCache<>();
 
     private static <T> T only(BoundedCache<T, T> known, T value, long bytes) {
@@ -36,7 +36,7 @@ public final class SharedValues {
         return only(settings, values, values.bytes());
     }
 
-    /** Of parameters that PostgreSQL reports. */
+    /** Returns the shared instance of these parameters that PostgreSQL has reported. */
     public Map<String, String> only(Map<String, String> values) {
         return only(reported, values, SessionSettings.bytes(values));
     }

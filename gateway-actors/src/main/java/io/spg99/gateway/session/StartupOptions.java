@@ -7,14 +7,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The startup parameter {@code options}: switches of a postgres command line. */
+/** Parses the startup parameter {@code options}, which has switches of a postgres command line. */
 public final class StartupOptions {
 
     private StartupOptions() {}
 
     /**
-     * The settings it asks for ({@code -c name=value}, {@code -cname=value}, {@code --name=value}); empty if there is any
-     * other switch in it.
+     * Returns the settings that the text asks for ({@code -c name=value}, {@code -cname=value}, {@code --name=value}),
+     * or empty if it has any other switch.
      */
     public static Optional<Map<String, String>> parse(String options) {
         Map<String, String> settings = new LinkedHashMap<>();
@@ -34,14 +34,14 @@ public final class StartupOptions {
             if (equals <= 0) {
                 return Optional.empty();
             }
-            // As PostgreSQL has it: a dash in a name is an underscore.
+            // As in PostgreSQL, a hyphen in a name means an underscore.
             String name = assignment.substring(0, equals).replace('-', '_').toLowerCase(Locale.ROOT);
             settings.put(name, assignment.substring(equals + 1));
         }
         return Optional.of(settings);
     }
 
-    /** As PostgreSQL's pg_split_opts: white space divides, a backslash takes the next character as it is. */
+    /** Splits as PostgreSQL's pg_split_opts does: at white space, unless a backslash escapes it. */
     private static List<String> split(String options) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();

@@ -30,7 +30,7 @@ public final class StatementCopy {
         typedByClient = describedParameters != 0;
     }
 
-    /** Never zero. */
+    /** The result is never zero. */
     static long fingerprint(byte[] parameterTypes) {
         CRC32 checksum = new CRC32();
         checksum.update(parameterTypes);

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * How a Gateway runs; {@code reference.conf} has the defaults and says what each means.
+ * The settings of a Gateway. {@code reference.conf} has their defaults and meanings.
  *
- * @param port      0 for any free port
+ * @param port 0 for any free port
  * @param ioThreads 0 for one per processor
  * @param plaintext clients may do without TLS; nothing but {@link #withPlaintext} sets it
  */
@@ -67,22 +67,23 @@ public record GatewaySettings(
             Duration abandonedQueryGrace,
             Duration idleTransaction) {}
 
-    /** Bytes, and numbers of connections. */
+    /** The limits of messages in bytes, and of connections. */
     public record Limits(int startupPacket, int loginMessage, int preAuthConnections, int connections) {}
 
     /**
-     * Server connections of one database.
+     * The settings for the server connections of one database.
      *
-     * @param size              opened as soon as they are wanted, those of pinned sessions not counted
-     * @param reserveDelay      a session that has waited this long gets one beyond the size, up to the database's limit
-     * @param checkoutTimeout   longest wait for one
-     * @param freezeTimeout     longest wait while the database freezes
-     * @param serverIdle        closed when unused for this long
-     * @param lifetime          not lent any more after this time
-     * @param linger            kept, with the lease, for this long after the last client has gone
-     * @param preparedPerServer prepared statements in one; the longest unused is closed
-     * @param statementBytes    for statement texts, settings and channels of all sessions; what does not fit pins
-     * @param rememberRequests  how long the Gateway knows who has last used a database
+     * @param size how many are opened as soon as they are wanted; those of pinned sessions do not count
+     * @param reserveDelay a session that has waited this long gets one beyond the size, up to the database's limit
+     * @param checkoutTimeout the longest wait for a connection
+     * @param freezeTimeout the longest wait during a freeze
+     * @param serverIdle a connection that is unused for this long is closed
+     * @param lifetime a connection of this age is no longer assigned
+     * @param linger how long the connections and the lease are kept after the last client has gone
+     * @param preparedPerServer the most prepared statements in one connection; the least recently used is closed
+     * @param statementBytes the memory for statement texts, settings and channels of all sessions; a session that finds
+     *     no room is pinned
+     * @param rememberRequests how long the Gateway knows who has last used a database
      */
     public record Pool(
             int size,

@@ -13,7 +13,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The certificates as their files have them: they are read again when one has changed. Connections keep those they began with. */
+/**
+ * The current certificates, which are reloaded when one of their files has changed. A connection keeps those with which
+ * it began.
+ */
 public final class CurrentTls {
 
     private static final Logger LOG = LoggerFactory.getLogger(CurrentTls.class);

@@ -21,8 +21,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A chain of certificates and its key, both PEM. Keys of the platform's own kind are read here: Netty loads all of Bouncy Castle to read
- * one, which no class archive can hold, as its jars are signed. Every other kind is left to Netty.
+ * A certificate chain and its key, both in PEM. This class reads keys of the platform's own kind, and leaves all others
+ * to Netty. Netty loads all of Bouncy Castle to read a key, and no class archive can hold that library, because its
+ * jars are signed.
  */
 record KeyFiles(Path certificate, Path key) {
 
@@ -55,7 +56,7 @@ record KeyFiles(Path certificate, Path key) {
         return chain;
     }
 
-    /** Whatever else the file has, such as the key, is passed over. */
+    /** Ignores anything else in the file, such as the key. */
     List<X509Certificate> chain() throws IOException, GeneralSecurityException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<X509Certificate> chain = new ArrayList<>();
@@ -72,7 +73,7 @@ record KeyFiles(Path certificate, Path key) {
                 .toList();
     }
 
-    /** An EC key as PKCS#8. */
+    /** Reads an EC key in PKCS#8, which is the platform's own kind. */
     private Optional<PrivateKey> ownKind() throws IOException, GeneralSecurityException {
         List<byte[]> keys = blocks(key, PKCS8);
         if (keys.isEmpty()) {

@@ -18,9 +18,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS towards clients and towards backends: 1.3 and 1.2, BoringSSL where its native library loads, else the JDK's.
- * Clients resume their sessions, as Netty has it by default, until the certificate changes. Sessions are not resumed towards
- * backends: PostgreSQL issues no tickets and keeps no session cache.
+ * The TLS contexts for clients and for backends. They use TLS 1.3 and 1.2, with BoringSSL if its native library loads,
+ * and otherwise with the JDK's provider. Clients resume their sessions, which is Netty's default, until the certificate
+ * changes. Sessions are not resumed towards backends: PostgreSQL issues no tickets and keeps no session cache.
  */
 public final class TlsContexts {
 
@@ -54,7 +54,9 @@ public final class TlsContexts {
         this.backend = backend;
     }
 
-    /** @param serverName what the client has asked for (SNI); null if nothing */
+    /**
+     * @param serverName the name that the client has asked for (SNI), or null
+     */
     public Shown shownTo(@Nullable String serverName) {
         return Protocol.PLATFORM_SERVER_NAME.equals(serverName) ? generated : operators.orElse(generated);
     }

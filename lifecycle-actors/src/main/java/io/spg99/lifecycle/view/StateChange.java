@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param kind     {@code state} or {@code scale_state}: the field that has changed; or {@code slot}, {@code loss},
  *                 {@code job} or {@code takeover}
  * @param tenant   name of the owner
- * @param from, to values of that field before and after
+ * @param from     the value of that field before the change
+ * @param to       its value after the change
  * @param operationId the long operation of which this is a step
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)

@@ -186,7 +186,7 @@ public final class Computes {
         tellCandidate(command);
     }
 
-    /** See {@link Relocation#claimRoomElsewhere}. The next server has the chosen profile. */
+    /** See {@code Relocation.claimRoomElsewhere}. The next server has the chosen profile. */
     public boolean claimRoomElsewhere(Existing database, int generation, long atLeast) {
         return actor.services()
                 .relocation()

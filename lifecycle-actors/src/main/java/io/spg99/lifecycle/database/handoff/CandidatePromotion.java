@@ -106,7 +106,7 @@ public final class CandidatePromotion {
     private final QuorumChild quorum;
     private final HandoffTimings timings;
 
-    /** It is present while the scale state {@linkplain ScaleState#promotes promotes}. */
+    /** It is present while the scale state promotes a candidate. */
     private Optional<Attempt> running = Optional.empty();
 
     public CandidatePromotion(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum) {

@@ -17,7 +17,7 @@ import io.spg99.storage.history.Preparation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects what a Database actor knows for {@link Preflight}. */
+/** Collects what a Database actor knows for {@code Preflight}. */
 final class StateFacts {
 
     /** The number is limited because the actor's state holds every former timeline. */

@@ -79,7 +79,7 @@ public final class Creation {
         this.demand = demand;
     }
 
-    /** Begins once {@link DatabaseCreated} is persisted. */
+    /** Begins once {@code DatabaseCreated} is persisted. */
     public void begin(Existing database, ActorRef<DatabaseReply> replyTo) {
         addCaller(replyTo);
         resume(database);

@@ -8,7 +8,6 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
-import com.tngtech.archunit.core.domain.JavaModifier;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -31,6 +30,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /** Finds the code that runs on an actor's thread, and the calls that would block that thread. */
 final class ActorCode {
 
+    private static final String ROOT = "io.spg99.";
+
     /** Only code on an actor's thread may use these. */
     private static final List<Class<?>> ACTOR_TOOLS =
             List.of(ActorContext.class, TimerScheduler.class, StashBuffer.class);
@@ -42,6 +43,17 @@ final class ActorCode {
             "FinalCommit",
             "Prefetch",
             "StandbyMonitor",
+            // Their actors call the methods that wait only in blocking steps.
+            "Follower",
+            "JobRun",
+            "OlderWal",
+            "ReplayMonitor",
+            "ReplicaServer",
+            "ServerRoles",
+            "SlotStore",
+            "StatementWatch",
+            // It holds the services of a whole node, which have threads of their own.
+            "ComputeNode",
             // It passes control between the threads of the simulation, which has no dispatcher.
             "Fiber");
 
@@ -71,7 +83,7 @@ final class ActorCode {
 
     private ActorCode() {}
 
-    /** Matches actors and their parts: inner classes, and the classes of the same package that they keep in fields. */
+    /** Matches actors and their parts: inner classes, and the classes of the same module that they keep in fields. */
     static DescribedPredicate<JavaClass> in(JavaClasses all) {
         Set<JavaClass> found = new HashSet<>();
         Deque<JavaClass> unread =
@@ -103,10 +115,12 @@ final class ActorCode {
         return other.isInnerClass() && other.getEnclosingClass().orElseThrow().equals(type);
     }
 
-    /** A public class is a service that others use too, unless it is the state machine of a protocol. */
+    /** A class of another module is a service that others use too. A part can be public, in a package of its own. */
     private static boolean isPart(JavaClass kept, JavaClass owner) {
-        return kept.getPackageName().equals(owner.getPackageName())
-                && (!kept.getModifiers().contains(JavaModifier.PUBLIC)
-                        || kept.getSimpleName().endsWith("Protocol"));
+        return kept.getPackageName().startsWith(ROOT) && module(kept).equals(module(owner));
+    }
+
+    private static String module(JavaClass type) {
+        return type.getPackageName().substring(ROOT.length()).replaceFirst("\\..*", "");
     }
 }

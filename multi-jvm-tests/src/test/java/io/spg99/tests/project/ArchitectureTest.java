@@ -174,7 +174,11 @@ class ArchitectureTest {
                 "DatabaseMeter",
                 "QuorumProtocol",
                 "TimelineProtocol",
-                "ComputeGeneration")) {
+                "ComputeGeneration",
+                "WritePace",
+                "OomScore",
+                "StoredCopy",
+                "PageServices")) {
             assertTrue(names.contains(part), part);
         }
     }

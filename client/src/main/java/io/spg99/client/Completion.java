@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Completion in shells. What a shell loads is a few lines that ask this program at each Tab, so that commands, options, and the names
- * of databases on the server in use are always those there are.
+ * Completes command lines in shells. A shell loads a few lines that ask this program at each Tab, so the commands,
+ * options and database names are always current.
  */
 final class Completion {
 
@@ -189,7 +189,7 @@ final class Completion {
         };
     }
 
-    /** The next word of those commands that begin so. */
+    /** Returns the next word of each command that begins with these words. */
     private static Stream<String> names(List<Command> commands, List<String> before) {
         Stream<String> platform = before.isEmpty() ? Help.PLATFORM.stream().map(List::getFirst) : Stream.empty();
         return Stream.concat(

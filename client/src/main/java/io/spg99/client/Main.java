@@ -53,7 +53,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The entry point of the commands that call a running platform. The server program has those that run one. */
+/**
+ * The entry point of the commands that call a running platform. The commands that run a platform are in the server
+ * program.
+ */
 public final class Main {
 
     private Main() {}

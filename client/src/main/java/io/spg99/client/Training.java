@@ -28,7 +28,7 @@ import java.util.Optional;
  */
 public final class Training {
 
-    /** A list, a tenant, a database, health: whatever was asked for. */
+    /** This one answer serves as a list, a tenant, a database and a health report. */
     private static final String ANSWER = """
             {"items": [{"name": "demo", "tenant": "demo", "state": "ready", "size": "L1", "current_profile": "L1",
               "active_connections": 1, "storage_bytes": 31415926, "archive_lag_seconds": 0.25,

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 
-/** HTTP API v2 of one server. */
+/** Calls the HTTP API v2 of one server. */
 public final class Api {
 
     public static final String RECOVERY_PATH = "/v2/admin-keys";
@@ -36,12 +36,12 @@ public final class Api {
     /** The largest response that is read, far more than any page of a list. */
     public static final int MAX_ANSWER_BYTES = 64 << 20;
 
-    /** The most that the API gives at once. */
+    /** The API's largest page. */
     private static final int PAGE = 500;
 
     private static final int PAGE_OVERLAP = 20;
 
-    /** Longer than the server's own request timeout. */
+    /** This limit is longer than the server's own request timeout. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(90);
 
     /** The server gives SQL and schema diffs five minutes by default. */
@@ -51,7 +51,7 @@ public final class Api {
     private final CallingCommand command;
     private final ServerClock clock = new ServerClock();
 
-    /** @param command the command in whose terms errors are told */
+    /** @param command the command whose options the error messages name */
     public Api(Server server, CallingCommand command) {
         this.server = server;
         this.command = command;
@@ -94,7 +94,7 @@ public final class Api {
         return clock.now();
     }
 
-    /** A path of these parts, whatever characters they have. */
+    /** Builds a path from these parts, and escapes any characters in them. */
     public static String path(String... parts) {
         return Arrays.stream(parts).map(part -> "/" + Quoting.url(part)).collect(Collectors.joining());
     }
@@ -142,7 +142,7 @@ public final class Api {
             List<Json> items = page.items("items");
             if (offset > 0
                     && (items.isEmpty() || !seen.contains(items.getFirst().text("id")))) {
-                // So many were deleted that unseen items may have moved to the page before.
+                // So many items were deleted that unseen ones may have moved to the previous page.
                 offset = Math.max(0, offset - PAGE);
                 continue;
             }
@@ -224,7 +224,7 @@ public final class Api {
         return request;
     }
 
-    /** The server's audit log tells the command line from a coding agent by this. */
+    /** The server's audit log uses this header to tell the command line from a coding agent. */
     private String userAgent() {
         return command.name().equals("mcp") ? "spg99-mcp" : "spg99-cli";
     }

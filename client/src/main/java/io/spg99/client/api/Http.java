@@ -28,7 +28,7 @@ public final class Http {
 
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
-    /** The JDK counts the handshake too, which takes a new process some seconds on a busy machine. */
+    /** The JDK's limit includes the handshake, which takes a new process some seconds on a busy machine. */
     private static final Duration CONNECT_WITH_TLS = Duration.ofSeconds(20);
 
     private static final int QUEUED_LINES = 1000;

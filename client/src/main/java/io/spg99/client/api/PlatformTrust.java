@@ -13,12 +13,12 @@ import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** TLS with a server whose certificate comes from the platform's own authority, which no machine knows by itself. */
+/** Sets up TLS with a server whose certificate is from the platform's own CA, which no system trusts by default. */
 final class PlatformTrust {
 
     private PlatformTrust() {}
 
-    /** @param authority PEM; nobody else is trusted */
+    /** @param authority the only CA to trust, in PEM */
     static SSLContext in(Path authority) {
         try (InputStream in = Files.newInputStream(authority)) {
             KeyStore trusted = KeyStore.getInstance("PKCS12");

@@ -74,7 +74,7 @@ public record Profiles(Path directory) {
         return Server.read(file);
     }
 
-    /** The one that is meant if none is named. */
+    /** Returns the server of the only profile, which applies if none is named. */
     Server only() {
         List<String> names = names();
         if (names.size() == 1) {

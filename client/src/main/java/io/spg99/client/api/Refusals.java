@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Tells the API's errors in the terms of the command line. An error's details list the routes, parameters and fields
+ * Rewords the API's errors in the terms of the command line. An error's details list the routes, parameters and fields
  * that its message names, and a user needs commands and options in their place.
  */
 public final class Refusals {

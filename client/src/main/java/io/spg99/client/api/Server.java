@@ -32,7 +32,7 @@ public record Server(String url, String key, Optional<Path> ca, Optional<Path> a
 
     private static final String TOKEN = "SPG99_TOKEN";
 
-    /** No key is near it. */
+    /** Real keys are far shorter than this limit. */
     private static final int MAX_KEY_LENGTH = 4096;
 
     public static Server choose(ShellCaller caller, Optional<String> profile) {
@@ -175,7 +175,7 @@ public record Server(String url, String key, Optional<Path> ca, Optional<Path> a
         return Optional.of(json.text(field)).filter(path -> !path.isEmpty()).map(Path::of);
     }
 
-    /** An address as people type it, made complete. */
+    /** Checks and completes an address that a user has typed. */
     public static String checked(String address) {
         String text = TextInput.unquoted(address);
         if (!text.contains("://")) {

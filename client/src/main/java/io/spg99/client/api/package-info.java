@@ -1,5 +1,5 @@
 /**
- * Calls the HTTP API. It finds the server and the key, sends the requests, and tells the API's errors in the terms of
+ * Calls the HTTP API. It finds the server and the key, sends the requests, and rewords the API's errors in the terms of
  * the command line.
  */
 @NullMarked

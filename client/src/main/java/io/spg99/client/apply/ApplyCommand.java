@@ -176,7 +176,7 @@ public final class ApplyCommand {
                         .ifPresent(changes::add);
             }
             tenant.databases().forEach(database -> database.parent().ifPresent(databases::remove));
-            // Most branches are previews that no file declares, so its silence about one means nothing.
+            // Most branches are previews that no file declares, so a branch is not pruned when the file omits it.
             databases.values().removeIf(database -> !database.isNull("parent"));
             for (Json database : living(databases)) {
                 deletions.add(new PlannedChange(
@@ -194,7 +194,7 @@ public final class ApplyCommand {
         return changes;
     }
 
-    /** An existing branch needs no parent any more, because it outlives that. */
+    /** An existing branch needs no parent any more, because it outlives its parent. */
     private static void requireParents(DesiredState.Tenant tenant, Map<String, Json> existing) {
         Set<String> known = new HashSet<>();
         living(existing).forEach(database -> known.add(database.text("name")));

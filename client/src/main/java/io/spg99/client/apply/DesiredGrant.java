@@ -36,7 +36,7 @@ record DesiredGrant(String name, Json terms) {
 
     static DesiredGrant parse(DesiredState.Entry entry) {
         Map<String, Node> fields = DesiredState.fields(entry.content(), FIELDS);
-        // A template's gap must not widen a grant.
+        // An empty value that a template has left must not widen a grant.
         fields.forEach((field, node) -> {
             if (isNothing(node)) {
                 throw wrong(line(node), "field '%s' has no value: give it one, or remove it".formatted(field));
@@ -122,7 +122,7 @@ record DesiredGrant(String name, Json terms) {
         });
     }
 
-    /** Returns them in the order in which the API shows them. */
+    /** Returns the permissions in the order in which the API shows them. */
     private static Json permissions(Map<String, Node> fields, String scope) {
         Node node = fields.get("can");
         if (node == null) {

@@ -42,7 +42,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
     /** The Gateway's admin console and the agent's database have these names. */
     private static final Set<String> RESERVED = Set.of("spg99", "spg99-agent");
 
-    /** Tabs are taken as editors show them most often; only that they are used alike in all of a file matters. */
+    /** The most common width of a tab in editors. Any width works if a file uses tabs consistently. */
     private static final int TAB = 8;
 
     private static final String FROM = "from";
@@ -69,7 +69,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
     }
 
     public static DesiredState parse(byte[] file) {
-        // Text from a web page has no-break spaces, which YAML does not take for space. No value here has one.
+        // Text from a web page has no-break spaces, which YAML does not treat as spaces. No valid value has one.
         String text = spaced(TextInput.decode(file).replace('\u00A0', ' '));
         Node root;
         try {
@@ -103,7 +103,9 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
                                 .toList()));
     }
 
-    /** YAML knows no tabs. No value here has one, so that they can only stand for space. */
+    /**
+     * Replaces tabs with spaces, because YAML allows no tabs. No valid value has one, so they can only be white space.
+     */
     private static String spaced(String text) {
         if (text.indexOf('\t') < 0) {
             return text;
@@ -153,7 +155,10 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         return parentsFirst(tenant, found);
     }
 
-    /** A missing value is refused, because a template's gap must not give a customer an empty database. */
+    /**
+     * A missing value is refused, because a value that a template has left empty must not give a customer an empty
+     * database.
+     */
     private static String parent(Entry tenant, Node node) {
         String name = isNothing(node) ? "" : text(node);
         String local = name.startsWith(tenant.name() + "/") ? name.substring(name.indexOf('/') + 1) : name;
@@ -183,7 +188,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         return List.copyOf(ordered);
     }
 
-    /** Named things, in either form: a list of names or of maps with a name, or a map by name. */
+    /** Reads named entries, either from a list of names or of maps with a name, or from a map by name. */
     private static List<Entry> entries(Node node, String kind) {
         List<Entry> entries = new ArrayList<>();
         switch (node) {
@@ -278,7 +283,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         return settings;
     }
 
-    /** A written null means what it means in the API. Nothing after the colon never changes a setting. */
+    /** A written null means the same as in the API. An empty value never changes a setting. */
     private static boolean isAbsent(DatabaseSetting setting, Node node) {
         return isNothing(node)
                 && (text(node).isEmpty() || setting.type().nullValue().isEmpty());
@@ -342,7 +347,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         return Failure.failed("line %d: %s".formatted(line, problem));
     }
 
-    /** From a file, or with {@code -} from standard input. */
+    /** Reads a file, or standard input for {@code -}. */
     static DesiredState read(ShellCaller caller, String file) throws IOException {
         byte[] bytes = TextInput.bytes(caller, "--file", file);
         try {

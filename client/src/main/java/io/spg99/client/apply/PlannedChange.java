@@ -44,7 +44,7 @@ record PlannedChange(Kind kind, String name, String details, String path, Json b
         return kind == Kind.CREATE_DATABASE && body.has("from");
     }
 
-    /** How messages name it. */
+    /** Returns the change's name in messages. */
     String title() {
         return kind.verb + (isOfGrant() ? " grant " : " ") + name;
     }

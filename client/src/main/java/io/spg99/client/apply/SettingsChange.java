@@ -13,8 +13,8 @@ import java.util.Optional;
 
 /**
  * Predicts what the settings in a file do to one database, so that a dry run shows it and refuses what the server
- * would. The rules for size and limits are those of the server's {@code Sizing}. Profiles are compared by their names,
- * which sort from small to large.
+ * would. The rules for size and limits are those of the server's {@code SizeRules}. Profiles are compared by their
+ * names, which sort from small to large.
  */
 final class SettingsChange {
 
@@ -51,7 +51,7 @@ final class SettingsChange {
         sent.entrySet().removeIf(entry -> entry.getValue().equals(SettingValues.RESET) && isDefault(entry.getKey()));
         this.wantedSize = Optional.ofNullable(sent.get("size")).map(Json::text);
         if (staysAutoscaled() && wantedSize.equals(Optional.of(found.text("size")))) {
-            // Sending it would undo what the autoscaler has done since.
+            // Sending the size would undo what the autoscaler has done since.
             sent.remove("size");
         }
     }

@@ -33,7 +33,7 @@ public final class Call {
     private @Nullable Api api;
     private volatile boolean interrupted;
 
-    /** @throws Failure if an option is unknown, has an invalid value, or has two values that do not add up */
+    /** @throws Failure if an option is unknown, has an invalid value, or has two values that cannot be combined */
     public Call(Command command, List<String> words, ShellCaller caller) {
         this.command = command;
         this.caller = caller;

@@ -26,7 +26,7 @@ public record Command(
 
     /**
      * @param names its names; the program looks it up by the last one
-     * @param value name of its value, empty if it has none; {@code a|b|c} allows these words only
+     * @param value the name of its value, or empty if it has none; {@code a|b|c} allows only these words
      */
     public record Option(List<String> names, String value, String description) {
 

@@ -74,7 +74,7 @@ public record CommandLine(List<Command> commands) {
                 .toList();
     }
 
-    /** A word such as the one of {@code db psql} can also be a command by itself. */
+    /** The second word, as in {@code db psql}, can also be a command by itself. */
     private Failure unknownVerb(String group, String verb) {
         List<String> verbs = verbs(group);
         List<String> inGroup = UsualGuesses.commands(verb).stream()

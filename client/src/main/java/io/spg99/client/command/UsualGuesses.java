@@ -3,7 +3,7 @@ package io.spg99.client.command;
 import java.util.List;
 import java.util.Map;
 
-/** The words that other programs use for our commands. No comparison of letters would find those. */
+/** The words that other programs use for our commands. A search for similar spellings would not find them. */
 final class UsualGuesses {
 
     /** What a first word may mean. */

@@ -119,7 +119,7 @@ public final class Watch {
         Optional<Json> now();
     }
 
-    /** An operation goes on while the API or its catalog is away, so it then counts as {@code running}. */
+    /** An operation goes on while the API or its catalog is unavailable, so it then counts as {@code running}. */
     public static Look despiteOutages(Look look, Json running) {
         return () -> {
             try {
@@ -176,7 +176,7 @@ public final class Watch {
         return scale.isEmpty() || scale.equals("STEADY") ? state : state + ", " + scale;
     }
 
-    /** Prints whenever what would be printed has changed: over the old on a terminal, below it in a pipe. */
+    /** Prints the output again whenever it changes. A terminal overwrites the old output, and a pipe appends. */
     public static void untilInterrupted(Call call, Consumer<Output> print) {
         ShellCaller caller = call.caller();
         String before = "";

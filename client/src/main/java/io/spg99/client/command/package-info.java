@@ -1,5 +1,5 @@
 /**
- * The frame of all commands. It declares a command, parses its words, prints its help, signs in and waits. The
+ * The framework of all commands. It declares a command, parses its words, prints its help, signs in and waits. The
  * sub-packages have the commands, by their subject.
  */
 @NullMarked

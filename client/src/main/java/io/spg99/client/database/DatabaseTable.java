@@ -36,7 +36,7 @@ public final class DatabaseTable {
             "IMPORT=import_status",
             "POSTGRES=" + PostgresOptions.VERSION);
 
-    /** The last columns give way to long names. */
+    /** The last columns are left out if long names need the room. */
     private static final List<String> SHORT_COLUMNS = List.of(
             "DATABASE=tenant/name",
             "STATE=shown_state",

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * What {@code --wait} waits for. A state can come and go between two polls, so each condition also recognizes what
- * follows its event. The number of the generation only rises, with each start of a writer.
+ * The conditions that {@code --wait} waits for. A state can come and go between two polls, so each condition also
+ * recognizes what follows its event. The number of the generation only rises, with each start of a writer.
  */
 public final class DatabaseWaits {
 

@@ -31,7 +31,7 @@ final class EachAccess {
 
     private static final Duration OUTAGE_LIMIT = Duration.ofMinutes(1);
 
-    /** A line needs some time from the server to the catalog. */
+    /** A log line needs some time to get from the server to the catalog. */
     private static final Duration LOG_DELAY = Duration.ofSeconds(3);
 
     /** No work begins in the last seconds of a limited key, however fast the earlier work was. */

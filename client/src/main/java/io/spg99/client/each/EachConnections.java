@@ -15,7 +15,7 @@ final class EachConnections {
     /** The IDs of the databases that some client has logged in to during their runs. */
     private final Set<String> possible = new HashSet<>();
 
-    /** The IDs of those whose client cannot have been a customer. */
+    /** The IDs of the databases whose client cannot have been a customer. */
     private final Set<String> certain = new HashSet<>();
 
     private boolean unchecked;

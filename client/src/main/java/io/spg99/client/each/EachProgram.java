@@ -49,7 +49,7 @@ final class EachProgram implements EachTask {
     /** A script may connect only in a rehearsal, so the logins of rehearsals say nothing about the runs. */
     private final EachConnections ofRuns = new EachConnections();
 
-    /** It also has the logins of the runs. */
+    /** This also contains the logins of the runs. */
     private final EachConnections ofRehearsals = new EachConnections();
 
     private final boolean mustConnect;

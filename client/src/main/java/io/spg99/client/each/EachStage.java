@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 /** Works on databases in their order, several at a time, and shows the progress. After a stop, running work finishes. */
 final class EachStage implements AutoCloseable {
 
-    /** One database can be unavailable by itself. With more, each further one would only wait in vain too. */
+    /** One database can be unavailable by itself. After this many, each further one would only wait in vain too. */
     private static final int MAX_PLATFORM_FAILURES = 3;
 
     /** The progress names the runs that have taken this long. */
@@ -31,7 +31,7 @@ final class EachStage implements AutoCloseable {
 
     private static final int MOST_NAMED = 3;
 
-    /** A program that can log in nowhere may be failing in a database of its own settings. */
+    /** A program that logs in to none of the databases may be failing in another one that its own settings name. */
     private static final int MAX_WITHOUT_LOGIN = 3;
 
     private static final long START_POLL_MILLIS = 100;

@@ -32,7 +32,7 @@ final class EachState implements Closeable {
     private static final String FORMAT = "spg99_each";
     private static final int VERSION = 1;
 
-    /** It is enough for 100,000 runs. */
+    /** This limit is enough for 100,000 runs. */
     private static final int MAX_BYTES = 96 << 20;
 
     private final String name;

@@ -7,7 +7,10 @@ import io.spg99.client.io.Json;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The change that {@code spg99 each} makes to one database. It throws a {@link Failure} only before that has begun. */
+/**
+ * The change that {@code spg99 each} makes to one database. It throws a {@link Failure} only before the change has
+ * begun.
+ */
 interface EachTask {
 
     /** Marks a run whose program has reported a success, although it has not connected to its database. */

@@ -162,7 +162,7 @@ final class EachUpgrade implements EachTask {
         }
     }
 
-    /** It names no database, so that the summary has it once for all. */
+    /** The note names no database, so that the summary shows it once for all. */
     private String pointNote(String point) {
         DatabaseName any = new DatabaseName("TENANT", "DB");
         return ("The restore point %s never expires, and keeps rows that are deleted later. '%s' goes back to the former"

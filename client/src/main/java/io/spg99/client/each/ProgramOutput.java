@@ -73,7 +73,7 @@ final class ProgramOutput implements Closeable {
         }
     }
 
-    /** They change no more after {@link #close}. */
+    /** Returns the lines, which do not change after {@link #close}. */
     ErrorLines lines() {
         return lines;
     }

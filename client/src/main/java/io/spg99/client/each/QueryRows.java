@@ -217,7 +217,9 @@ public final class QueryRows {
             }
         }
 
-        /** The first byte of a character of several bytes begins with as many ones. The others begin with a single one. */
+        /**
+         * In UTF-8, the first byte of a character of n bytes begins with n one bits. Each later byte begins with one.
+         */
         private static int missingBytes(byte[] bytes, int count) {
             for (int present = 1; present < LONGEST_CHARACTER && present <= count; present++) {
                 int ones = Integer.numberOfLeadingZeros(~bytes[count - present] << 24);

@@ -37,7 +37,7 @@ public final class UserProgram {
     public enum End {
         SUCCEEDED,
         FAILED,
-        /** It has failed, and says that it could not open a connection. */
+        /** The program has failed, and says that it could not open a connection. */
         NOT_CONNECTED,
         /** A signal or a lost connection has ended the program, so nobody knows what it has done. */
         INTERRUPTED

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What stands in a table: values as people read them, in columns that are straight on a terminal whatever is in them. */
+/** Formats the cells of a table for people, and aligns its columns on a terminal, whatever characters they contain. */
 public final class Cells {
 
     /** The spaces between two columns. */
@@ -36,7 +36,7 @@ public final class Cells {
 
     private Cells() {}
 
-    /** The name of a field says what its value is. */
+    /** Formats a value. The field's name tells which kind of value it is. */
     public static String text(String field, Json value) {
         if (value.isNull()) {
             return "-";
@@ -63,7 +63,7 @@ public final class Cells {
             return value.isTrue() ? "yes" : "no";
         }
         String text = plain(value.text());
-        // To the second: 2026-12-18T02:15:41.123456Z
+        // A time such as 2026-12-18T02:15:41.123456Z is cut to whole seconds.
         return field.endsWith("_at") || field.equals("at") || field.equals("since")
                 ? text.replaceFirst("\\.\\d+Z$", "Z")
                 : text;
@@ -105,7 +105,9 @@ public final class Cells {
                 : "%s and %d more".formatted(String.join(", ", names.subList(0, SOME)), names.size() - SOME);
     }
 
-    /** In one line, and without characters that command a terminal: much of it was written by strangers. */
+    /**
+     * Returns the text in one line and without terminal control characters, because much of it comes from strangers.
+     */
     public static String plain(String text) {
         StringBuilder plain = new StringBuilder();
         text.codePoints().forEach(c -> {
@@ -137,12 +139,12 @@ public final class Cells {
         return API_KEY.matcher(text).find();
     }
 
-    /** Embeddings and isolates turn round what follows them. */
+    /** Embeddings and isolates can reverse the text that follows them. */
     static boolean isDirection(int c) {
         return in(c, 0x202A, 0x202E) || in(c, 0x2066, 0x2069);
     }
 
-    /** Lines of cells, two spaces between columns and none at the end. */
+    /** Aligns lines of cells, with two spaces between columns and none at the end. */
     public static String align(List<List<String>> lines, boolean colours) {
         return align(lines, new int[lines.isEmpty() ? 0 : lines.getFirst().size()], colours);
     }
@@ -172,7 +174,7 @@ public final class Cells {
         return colour == 0 ? cell : "\033[" + colour + "m" + cell + "\033[0m";
     }
 
-    /** Columns that a terminal needs for it. */
+    /** Returns the number of columns that a terminal needs for the text. */
     static int width(String text) {
         return text.codePoints().map(Cells::width).sum();
     }

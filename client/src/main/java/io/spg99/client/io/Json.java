@@ -37,13 +37,13 @@ public record Json(JsonNode node) {
 
     public static final Json NULL = new Json(NODES.nullNode());
 
-    /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
+    /** JSON allows these control and direction characters in strings, but a terminal would interpret them. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f\\u2028-\\u202e\\u2066-\\u2069]");
 
     /** A number with more zeros keeps its exponent, because 1E+999999999 would take a gigabyte. */
     private static final int MOST_ZEROS = 9999;
 
-    /** A class of its own, so that help and completion start without the mapper. */
+    /** This is a separate class, so that help and completion start without the mapper. */
     private static final class Jackson {
 
         /** A number keeps its digits: 0.10 stays 0.10. */
@@ -191,12 +191,12 @@ public record Json(JsonNode node) {
         return node.booleanValue();
     }
 
-    /** 0 if it is not a number. */
+    /** Returns the number, or 0 if the node is not a number. */
     public double number() {
         return node.doubleValue();
     }
 
-    /** A scalar as a word, a list as words with commas, an object as JSON. */
+    /** Returns a scalar as a word, a list as words with commas, and an object as JSON. */
     public String text() {
         return switch (node.getNodeType()) {
             case ARRAY -> String.join(", ", items().stream().map(Json::text).toList());
@@ -231,7 +231,7 @@ public record Json(JsonNode node) {
         }
     }
 
-    /** Escapes the characters of a JSON text that would command a terminal. */
+    /** Escapes the characters of a JSON text that a terminal would interpret. */
     public static String printable(String json) {
         return UNPRINTABLE
                 .matcher(json)

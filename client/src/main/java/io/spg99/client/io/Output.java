@@ -16,9 +16,10 @@ public record Output(ShellCaller caller, String format) {
     }
 
     /**
-     * Objects of one kind.
+     * Prints objects of one kind.
      *
-     * @param columns of a table, each {@code TITLE=path} for {@link Json#at}; the other forms have every field
+     * @param columns the columns of a table, each as {@code TITLE=path} for {@link Json#at}; the other formats print
+     *     every field
      */
     public void list(List<Json> rows, String... columns) {
         if (isTable()) {
@@ -64,7 +65,7 @@ public record Output(ShellCaller caller, String format) {
         return cells;
     }
 
-    /** One object: in a table, a line for each field that has a value. */
+    /** Prints one object. A table has a line for each field that has a value. */
     public void one(Json object) {
         if (isTable()) {
             List<List<String>> cells = new ArrayList<>();
@@ -79,7 +80,7 @@ public record Output(ShellCaller caller, String format) {
         }
     }
 
-    /** What has a text of its own, which others read: a DSN, a script. */
+    /** Prints a text that other programs read, such as a DSN or a script. JSON and YAML print the object instead. */
     public void text(String text, Json object) {
         if (isTable()) {
             caller.out().print(Cells.plainLines(text.endsWith("\n") ? text : text + "\n"));
@@ -88,7 +89,7 @@ public record Output(ShellCaller caller, String format) {
         }
     }
 
-    /** One of a stream of objects, each printed at once: lines, JSON lines, or YAML documents. */
+    /** Prints one object of a stream at once, as a line, a JSON line or a YAML document. */
     public void next(String line, Json object) {
         switch (format) {
             case "json" -> caller.out().println(object.line());
@@ -117,7 +118,7 @@ public record Output(ShellCaller caller, String format) {
                 .noneMatch(c -> Cells.isDirection(c) || (Character.isISOControl(c) && c != '\n' && c != '\t'))) {
             return text;
         }
-        // The library takes direction characters for printable, unless it has to write ASCII.
+        // The library treats direction characters as printable, unless it has to write ASCII.
         options.setAllowUnicode(false);
         return new Yaml(options).dump(value.toJava());
     }
@@ -132,6 +133,6 @@ public record Output(ShellCaller caller, String format) {
         }
     }
 
-    /** The output takes no more. {@code Main} decides whether that is a failure. */
+    /** Says that the output is closed. {@code Main} decides whether that is a failure. */
     public static final class Closed extends RuntimeException {}
 }

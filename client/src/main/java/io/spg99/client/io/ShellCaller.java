@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Who called the client, and from where.
+ * The environment, the directory and the streams with which the client was called.
  *
- * @param terminal there is somebody to ask: input and output are a terminal
+ * @param terminal present if input and output are a terminal, so that a user can be asked
  */
 public record ShellCaller(
         Map<String, String> environment,
@@ -20,7 +20,7 @@ public record ShellCaller(
         PrintStream err,
         Optional<Console> terminal) {
 
-    /** An empty variable counts as none, as users expect who write {@code SPG99_URL= spg99 …}. */
+    /** An empty variable counts as unset, as users expect when they write {@code SPG99_URL= spg99 …}. */
     public Optional<String> variable(String name) {
         return Optional.ofNullable(environment.get(name)).filter(value -> !value.isEmpty());
     }
@@ -31,12 +31,12 @@ public record ShellCaller(
                 && !variable("TERM").orElse("dumb").equals("dumb");
     }
 
-    /** For people only: never data. */
+    /** Prints a message for people. It must never be used for data. */
     public void say(String line) {
         err.println(Cells.message(line));
     }
 
-    /** Where users keep their settings. */
+    /** Returns the directory of the user's settings. */
     public Path settings() {
         Path config = variable("XDG_CONFIG_HOME")
                 .map(Path::of)

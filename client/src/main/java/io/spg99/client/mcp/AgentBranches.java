@@ -13,7 +13,9 @@ final class AgentBranches {
 
     private final JsonApi api;
 
-    /** IDs, because somebody else can create a database under the name of a deleted branch. */
+    /**
+     * The set has IDs and not names, because somebody else can create a database under the name of a deleted branch.
+     */
     private final Set<String> ids = ConcurrentHashMap.newKeySet();
 
     AgentBranches(JsonApi api) {

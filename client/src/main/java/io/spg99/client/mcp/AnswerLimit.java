@@ -11,7 +11,7 @@ import java.util.Comparator;
 /** Shortens an answer so that it cannot fill the agent's context. The result is still JSON, and says that it is cut. */
 final class AnswerLimit {
 
-    /** About 10,000 tokens. */
+    /** This limit is about 10,000 tokens. */
     static final int MOST_BYTES = 40_000;
 
     static final String NOTE = "answer_truncated";

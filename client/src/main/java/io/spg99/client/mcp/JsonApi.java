@@ -24,7 +24,7 @@ record JsonApi(ApiCalls calls) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration CREATION_LIMIT = Duration.ofMinutes(10);
 
-    /** Longer than the timeouts of a request's connection. */
+    /** This limit is longer than the timeouts of a request's connection. */
     private static final Duration REQUEST_LIMIT = Duration.ofMinutes(10);
 
     private static final String CANCELLED = "the call was cancelled";

@@ -33,15 +33,17 @@ final class StdioTransport implements McpServerTransportProvider {
 
     static final int MOST_LINE_BYTES = 4 << 20;
 
-    /** For all messages that are not answered yet. Further ones wait in the pipe, and so delay a ping behind them. */
+    /**
+     * The limit for all unanswered messages together. Further ones wait in the pipe, and so delay a ping behind them.
+     */
     private static final int MOST_PENDING_BYTES = 64 << 20;
 
-    /** What a message takes beside its text. */
+    /** The memory that a message takes beside its text. */
     private static final int MESSAGE_BYTES = 8 << 10;
 
     private static final String CANCELLED = "notifications/cancelled";
 
-    /** Longer than any tool takes. */
+    /** No tool takes this long. */
     private static final Duration CALL_LIMIT = Duration.ofMinutes(30);
 
     /** After the end of the input, this is the longest wait for the next answer. */

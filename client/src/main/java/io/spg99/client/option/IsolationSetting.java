@@ -12,7 +12,9 @@ public final class IsolationSetting {
 
     private IsolationSetting() {}
 
-    /** Asks before a change turns the setting off. A script is not asked, because it has named what it ends. */
+    /**
+     * Asks before a change turns the setting off. A script is not asked, because it has named the change explicitly.
+     */
     public static void askBefore(Call call, DatabaseName name, Json settings) {
         if (settings.get(FIELD).equals(Json.of(false))
                 && call.caller().terminal().isPresent()

@@ -23,7 +23,10 @@ public record TimeOptions(Instant now, ZoneId local) {
         return new TimeOptions(now, ZoneId.systemDefault());
     }
 
-    /** Returns, as the API takes it, one end of a listed period. Usage is counted in days of UTC, so a day alone is one. */
+    /**
+     * Returns one end of a listed period, as the API takes it. A date without a time means a day of UTC, because usage
+     * is counted in such days.
+     */
     public static String past(String option, String text) {
         return (Times.isDay(text) ? new TimeOptions(Instant.now(), ZoneOffset.UTC) : from(Instant.now()))
                 .before(option, text)
@@ -32,13 +35,13 @@ public record TimeOptions(Instant now, ZoneId local) {
                 .toString();
     }
 
-    /** Returns, as the API takes it, a point in time or so long after now. */
+    /** Reads a point in time or a duration from now, and returns it as the API takes it. */
     public static String future(String option, String text) {
         return from(Instant.now()).after(option, text).toString();
     }
 
     /**
-     * Reads a point in time or so long before now; empty if the text is neither.
+     * Reads a point in time, or a duration before now; empty if the text is neither.
      *
      * @throws Failure if the text is ambiguous
      */

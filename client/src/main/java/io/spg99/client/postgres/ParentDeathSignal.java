@@ -15,14 +15,14 @@ public final class ParentDeathSignal {
 
     private ParentDeathSignal() {}
 
-    /** The signal also comes when the thread ends that has started the program. */
+    /** The signal also comes when the thread that has started the program ends. */
     public static void arrange(ProcessBuilder builder) {
         if (SUPPORTED) {
             builder.command().addAll(0, PREFIX);
         }
     }
 
-    /** Older versions lack the option. */
+    /** Older versions of {@code setpriv} lack the option. */
     private static boolean works() {
         List<String> command = new ArrayList<>(PREFIX);
         command.add("true");

@@ -64,7 +64,7 @@ final class PastedDsn {
     private static final Pattern DOT_NET_PAIR = Pattern.compile(
             "\\G[\\s;]*([A-Za-z][A-Za-z ]*)=\\s*(?:\"((?:[^\"]|\"\")*+)\"|'((?:[^']|'')*+)'|([^;]*))\\s*(?:;+\\s*|$)");
 
-    /** By Npgsql's names, in lower case and without spaces. Its other keys are ignored. */
+    /** The keys are Npgsql's names, in lower case and without spaces. Its other keys are ignored. */
     private static final Map<String, String> DOT_NET_KEYS = Map.ofEntries(
             Map.entry("host", "host"),
             Map.entry("server", "host"),

@@ -90,7 +90,7 @@ public final class SmallQueries {
         try {
             connection.abort(Runnable::run);
         } catch (SQLException e) {
-            // It is closed already.
+            // The connection is closed already.
         }
     }
 }

@@ -21,7 +21,7 @@ public final class TransferFailure extends RuntimeException {
         return Errors.text(cause);
     }
 
-    /** A class of its own, so that a command that only catches the failure does not load the driver. */
+    /** This is a separate class, so that a command that only catches the failure does not load the driver. */
     private static final class Errors {
         static String text(SQLException cause) {
             ServerErrorMessage error = cause instanceof PSQLException known ? known.getServerErrorMessage() : null;

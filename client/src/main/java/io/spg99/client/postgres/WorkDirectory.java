@@ -25,7 +25,7 @@ public final class WorkDirectory implements AutoCloseable {
 
     private WorkDirectory(Path path) throws IOException {
         this.path = path;
-        // The file gets its name when it is locked, so that no other import takes this directory for abandoned.
+        // The file gets its name when it is locked, so that no other import treats this directory as abandoned.
         Path fresh = path.resolve(LOCK + ".new");
         lock = FileChannel.open(fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         lock.lock();
@@ -79,7 +79,7 @@ public final class WorkDirectory implements AutoCloseable {
 
     private static void delete(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
-            // The lock goes last, so that the next import finishes a removal that was cut short.
+            // The lock file is deleted last, so that the next import finishes an interrupted removal.
             for (Path file : files.sorted(Comparator.comparing(
                                     (Path file) -> file.equals(directory) || file.equals(directory.resolve(LOCK)))
                             .thenComparing(Comparator.<Path>reverseOrder()))

@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * How a row becomes a number. The checksum of a table is the sum of these numbers, so it does not depend on the order
- * of the rows. A row is read as text, which the sessions of {@link Endpoint#connect()} write alike on every server.
+ * The ways to hash a row into a number. The checksum of a table is the sum of these numbers, so it does not depend on
+ * the order of the rows. A row is read as text, which the sessions of {@link Endpoint#connect()} write alike on every
+ * server.
  */
 public enum Checksum {
     /** Every row is 0, so only the row counts can differ. */

@@ -90,7 +90,7 @@ public final class CommonFindings {
         return findings;
     }
 
-    /** @param tables those whose policies the source's owner has passed, and the new owner does not */
+    /** @param tables those whose policies the source's owner has bypassed, but the new owner does not */
     public static List<ImportFinding> hiddenRows(Collection<String> tables) {
         return ImportFinding.about(
                 tables,

@@ -11,10 +11,11 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The materialized views of a source whose owners obey forced policies. The load fills them without those policies. That
- * is right only if the rows are then the source's, as after a refresh in a session that the policies have let through.
+ * The materialized views of a source whose owners obey forced policies. The load fills them without those policies.
+ * That is right only if the rows then equal the source's, as they do if the policies hid nothing from the session that
+ * refreshed the view there.
  *
- * @param contents of those that the user can read
+ * @param contents those of the views that the user can read
  */
 public record LimitedViews(List<String> names, Map<String, Contents> contents) {
 
@@ -43,7 +44,9 @@ public record LimitedViews(List<String> names, Map<String, Contents> contents) {
         }
     }
 
-    /** Refreshes those under their policies that differ from the source's. The owner must have its final rights. */
+    /**
+     * Refreshes the views that differ from the source's, under their policies. The owner must have its final rights.
+     */
     public void hideRows(TransferTarget target, Supplier<ClientPrograms> programs) {
         if (names.isEmpty()) {
             return;

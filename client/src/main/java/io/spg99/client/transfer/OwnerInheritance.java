@@ -28,7 +28,7 @@ public record OwnerInheritance(Set<String> withheld, Set<String> predefined) {
         predefined = Set.copyOf(predefined);
     }
 
-    /** Returns the statements that bring it about in this database. */
+    /** Returns the statements that establish this inheritance in a database. */
     public List<String> statements(Connection target) throws SQLException {
         List<String> statements = new ArrayList<>();
         for (String role : SmallQueries.strings(target, ADMINISTERED)) {

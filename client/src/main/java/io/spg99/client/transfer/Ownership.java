@@ -10,7 +10,7 @@ import java.util.Set;
  * What the owners of a source's objects mean for access. A view and a SECURITY DEFINER function run with the rights of
  * their owner, and a table's owner is exempt from its policies. So giving them to another role can change results.
  *
- * @param owner of the database; the new database's owner stands for this role
+ * @param owner the owner of the source's database; the new database's owner stands for this role
  * @param separate the roles that must keep their objects, because row security would otherwise give other rows
  * @param definers the roles that own a view or such a function
  */
@@ -27,7 +27,7 @@ record Ownership(String owner, Set<String> separate, Set<String> definers) {
                         ~ '\\m(CURRENT_USER|SESSION_USER|CURRENT_ROLE|USER)\\M')""";
 
     /**
-     * A condition that the database's owner passes the policies of the table {@code c}, and that the new owner would
+     * A condition that the database's owner bypasses the policies of the table {@code c}, and that the new owner would
      * not. It needs the array of the mapped roles, whose tables the new owner gets.
      */
     static final String LIMITS_ONLY_NEW_OWNER = """

@@ -108,7 +108,7 @@ public final class Privileges {
                 .name());
     }
 
-    /** Passes over a privilege that cannot be granted here. */
+    /** Skips a privilege that cannot be granted here. */
     public void grant(String statement) throws SQLException {
         try (Statement sent = connection.createStatement()) {
             sent.setEscapeProcessing(false);

@@ -73,7 +73,7 @@ public final class Restore {
         this(programs, archive, options, Money.IN_C);
     }
 
-    /** @param money of the source, from which the archive was made with {@link Money#forDump} */
+    /** @param money the money format of the source, from which the archive was made with {@link Money#forDump} */
     public Restore(ClientPrograms programs, Path archive, ImportOptions options, Money money) {
         this.money = money;
         this.programs = programs;

@@ -127,7 +127,7 @@ record Role(
         return verifier.filter(text -> text.startsWith("SCRAM-SHA-256$")).isPresent();
     }
 
-    /** Returns the options of CREATE ROLE and ALTER ROLE. A superuser has passed all policies. */
+    /** Returns the options of CREATE ROLE and ALTER ROLE. A superuser has bypassed all policies. */
     String options() {
         return String.join(
                         " ",

@@ -34,7 +34,7 @@ public final class Roles {
     /** No source has this name. It stands for the new database's owner. */
     static final String OWNER = "spg99_owner";
 
-    /** The definition of every mapped role, because nothing of it arrives. */
+    /** This is the definition of every mapped role, because none of its attributes is copied. */
     public static final String MAPPED = "mapped";
 
     /**
@@ -137,7 +137,7 @@ public final class Roles {
         }
     }
 
-    /** Whether this is the name of an administrator of another server than SPG99, where it may pass all policies. */
+    /** Whether this is the name of an administrator of another server than SPG99, where it may bypass all policies. */
     public static boolean isAdministratorElsewhere(String name) {
         return ADMINISTRATORS.matcher(name).matches() && !name.startsWith("tnt_");
     }
@@ -223,7 +223,10 @@ public final class Roles {
         return isKept(membership.member()) && (isKept(membership.role()) || GRANTABLE.contains(membership.role()));
     }
 
-    /** Returns, by the name of each role, a text that changes with everything of it that arrives. It has passwords. */
+    /**
+     * Returns, by the name of each role, a text that changes with every attribute that is copied. The texts contain
+     * passwords.
+     */
     public Map<String, String> definitions() {
         Map<String, String> definitions = new TreeMap<>();
         roles.forEach(role -> definitions.put(role.name(), isMapped(role.name()) ? MAPPED : role.options()));

@@ -130,7 +130,7 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         return findings;
     }
 
-    /** Makes the extension take the source's own jobs for those of the new database. Call it before the load. */
+    /** Makes the extension treat the source's own jobs as those of the new database. Call it before the load. */
     public void beforeLoad(TransferTarget target) {
         try (Connection connection = target.connect()) {
             SmallQueries.execute(

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /** The version, the extensions, the collations and the locale that a new database has. */
 public final class TargetFacts {
 
-    /** They only connect a database to its provider's platform, and no import copies them. */
+    /** These extensions only connect a database to its provider's platform, and no import copies them. */
     public static final Set<String> PROVIDER_EXTENSIONS = Set.of("neon", "neon_utils", "rds_tools");
 
     /** Those of PostgreSQL's own extensions that the owner can create on every build. */
@@ -32,16 +32,19 @@ public final class TargetFacts {
 
     private static final Set<String> BUILT_IN = Set.of("plpgsql", "spg99");
 
-    /** They reach the server's files or processes, or need a background worker or a service of their provider. */
+    /**
+     * These extensions reach the server's files or processes, or need a background worker or a service of their
+     * provider.
+     */
     private static final Set<String> NEVER = words("""
             adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_net
             pglogical pgsodium supabase_vault pg_graphql citus aws_commons aws_s3 aws_lambda
             pg_logicalinspect""");
 
-    /** Its catalog is consistent only if it is restored in a special mode. */
+    /** This extension's catalog is consistent only if it is restored in a special mode. */
     private static final String TIMESCALE = "timescaledb";
 
-    /** It can be created only while its library is preloaded. */
+    /** This extension can be created only while its library is preloaded. */
     private static final String PGAUDIT = "pgaudit";
 
     private static final String CREATABLE = """
@@ -190,7 +193,7 @@ public final class TargetFacts {
                         advice);
     }
 
-    /** @param names of the collations in {@code pg_catalog} that the source's objects name */
+    /** @param names the collations in {@code pg_catalog} that the source's objects name */
     public List<ImportFinding> collations(Collection<String> names) {
         return ImportFinding.about(
                 only(names, collations.negate()),

@@ -33,7 +33,7 @@ final class AuditFields {
     /** An API key or a URL's password that someone has pasted into a name. */
     private static final Pattern SECRET = Pattern.compile("spg99_[\\w-]{43}|(?<=://)\\S*(?=@)");
 
-    /** PostgreSQL cannot store some of these characters, and a terminal would execute others. */
+    /** PostgreSQL cannot store some of these characters, and a terminal would interpret others. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
 
     private static final int LONGEST = 500;

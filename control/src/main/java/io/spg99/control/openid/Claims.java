@@ -23,7 +23,7 @@ public final class Claims {
     /** The run of a job at GitHub, GitLab and Kubernetes. */
     private static final List<String> RUN = List.of("run_id", "job_id", "kubernetes.io.pod.name");
 
-    /** PostgreSQL cannot store some of these characters, and a terminal would execute others. */
+    /** PostgreSQL cannot store some of these characters, and a terminal would interpret others. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
 
     private static final int LONGEST_NAME = 200;

@@ -143,7 +143,7 @@ public final class ProfileCommands {
         return Json.object().with("name", name).with("url", server.url()).with("file", server.origin());
     }
 
-    /** The named one, or the one that a command without {@code --profile} would use now. */
+    /** Shows the named profile, or the server that a command without {@code --profile} would use now. */
     private static void show(Call call) {
         Optional<String> name = call.optionalArgument(0).or(() -> call.value("--profile"));
         Server server = Server.choose(call.caller(), name);

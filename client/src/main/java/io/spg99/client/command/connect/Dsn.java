@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How to reach one database, in the forms that programs want.
+ * The connection details of one database, in the forms that programs need.
  *
  * @param ca the Gateway's certificate authority, if it is on this machine
  * @param serverName the TLS server name that selects the certificate from that authority; empty if any name does
@@ -76,7 +76,7 @@ public record Dsn(
         return parse(call, name, ownCredentials(call, name), Optional.empty());
     }
 
-    /** Has the tenant's password, also for a branch. */
+    /** Returns a DSN with the tenant's password, also for a branch. */
     public static Dsn ofTenant(Call call, DatabaseName name) {
         return parse(call, name, tenantCredentials(call, name), Optional.empty());
     }
@@ -91,8 +91,8 @@ public record Dsn(
     }
 
     /**
-     * A branch has a password of its own, and a limited key gets a login for one database. Only a database that does
-     * not exist yet leaves the tenant's password.
+     * A branch has a password of its own, and a limited key gets a login for one database. The tenant's password is
+     * used only for a database that does not exist yet.
      */
     private static Json credentials(Call call, DatabaseName name) {
         return describe(call, name).isPresent() ? ownCredentials(call, name) : tenantCredentials(call, name);

@@ -21,7 +21,7 @@ record DsnAuthority(Optional<String> file, boolean isChosen, boolean isOfPlatfor
 
     private static final String NONE = "none";
 
-    /** The image sets it, because the files of a container are not those of the applications. */
+    /** The image sets this variable, because the applications do not see the files of the container. */
     private static final String VARIABLE = "SPG99_CA_FILE";
 
     /** @param named the value of {@link #OPTION} */
@@ -36,7 +36,9 @@ record DsnAuthority(Optional<String> file, boolean isChosen, boolean isOfPlatfor
                 local.map(file -> file.toAbsolutePath().normalize().toString()), false, isOfPlatform);
     }
 
-    /** For a form that works without the file, or is meant for another machine. */
+    /**
+     * Drops a CA that the user has not chosen, for a form that works without the file or is meant for another machine.
+     */
     DsnAuthority onlyIfChosen() {
         return isChosen ? this : new DsnAuthority(Optional.empty(), false, isOfPlatform);
     }

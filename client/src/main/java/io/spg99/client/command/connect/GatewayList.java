@@ -16,15 +16,15 @@ import java.util.stream.Stream;
 record GatewayList(List<String> addresses) {
 
     /**
-     * It includes the login, so it must outlast the Gateway's 5 s of delay after wrong passwords, also in a libpq that
-     * gives up a second early. A wake goes on while the driver tries the next Gateway.
+     * This timeout includes the login, so it must outlast the Gateway's 5 s of delay after wrong passwords, also in a
+     * libpq that gives up a second early. A wake goes on while the driver tries the next Gateway.
      */
     private static final int CONNECT_SECONDS = 8;
 
     /** The only parameter that pgx shares with libpq. It sends those that it does not know to the server. */
     static final String PGX = "connect_timeout=" + CONNECT_SECONDS;
 
-    /** It lacks load_balance_hosts, because libpq 15 and older refuse a URI that has it. */
+    /** These parameters lack load_balance_hosts, because libpq 15 and older refuse a URI that has it. */
     static final String LIBPQ =
             PGX + "&keepalives_idle=4&keepalives_interval=2&keepalives_count=3&tcp_user_timeout=10000";
 

@@ -10,7 +10,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An API key that gets logins in place of stored passwords. Their sessions end with it, also during a long command.
+ * An API key that gets temporary logins in place of stored passwords. Their sessions end with it, also during a long
+ * command.
  *
  * @param sql its SQL access
  */

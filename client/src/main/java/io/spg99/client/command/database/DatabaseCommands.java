@@ -197,7 +197,7 @@ public final class DatabaseCommands {
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingNames.options())
                     + ", --postgres-build");
         }
-        // A script is not asked, because it has named what it ends.
+        // A script is not asked, because it has named the change explicitly.
         if (settings.has("logical_replication")
                 && !settings.isTrue("logical_replication")
                 && call.caller().terminal().isPresent()) {

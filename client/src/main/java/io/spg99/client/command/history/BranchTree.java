@@ -12,14 +12,17 @@ import java.util.stream.Collectors;
 final class BranchTree {
 
     /**
-     * @param line what stands before its name
-     * @param indent what stands before the lines of its branches
+     * @param line the prefix of its name
+     * @param indent the prefix of the lines of its branches
      */
     private record Node(Json database, String line, String indent) {}
 
     private final List<Node> nodes = new ArrayList<>();
 
-    /** @param databases all of the tenant; they are linked by ID, because a deleted parent's name can be used again */
+    /**
+     * @param databases all databases of the tenant; they are linked by ID, because a deleted parent's name can be used
+     *     again
+     */
     BranchTree(Json root, List<Json> databases) {
         Map<Json, List<Json>> children = databases.stream()
                 .filter(database -> !database.get("id").equals(root.get("id")))

@@ -23,7 +23,7 @@ public final class TemporaryBranch {
 
     public static final Duration RENEWAL = Duration.ofMinutes(1);
 
-    /** Outlasts several renewals that fail. */
+    /** This lifetime outlasts several failed renewals. */
     private static final String LIFETIME = "10m";
 
     /** A branch lives this long if it is kept, or if the key cannot change settings. No work on it can take longer. */

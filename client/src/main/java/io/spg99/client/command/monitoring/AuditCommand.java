@@ -102,7 +102,10 @@ public final class AuditCommand {
         return Api.query(PATH, object.contains("/") ? "database" : "tenant", object);
     }
 
-    /** A mistyped filter must not look like a log without such entries. What is deleted or revoked still has its entries. */
+    /**
+     * A mistyped filter must not look like a log without such entries. Deleted and revoked objects still have their
+     * entries.
+     */
     private static void requireKnownFilters(Call call) {
         Api api = call.api();
         call.argumentOrTenant()

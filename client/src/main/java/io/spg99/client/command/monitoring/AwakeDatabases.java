@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** The list of {@code spg99 top}: the databases that do not sleep, with what each takes of its machine. */
+/** The list of {@code spg99 top}: the databases that do not sleep, with how much of its machine each uses. */
 public final class AwakeDatabases {
 
     /** The Safekeepers and the Pageserver work for a writer outside its processes. So this rate counts as one CPU. */

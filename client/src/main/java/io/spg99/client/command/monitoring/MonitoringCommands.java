@@ -48,7 +48,7 @@ public final class MonitoringCommands {
         "CALLS=calls", "TOTAL MS=total_ms", "MEAN MS=mean_ms", "ROWS=rows", "BLOCKS READ=blocks_read", "QUERY=query"
     };
 
-    /** The API gives no more. */
+    /** The API returns at most this many statements. */
     private static final int MOST_STATEMENTS = 500;
 
     private MonitoringCommands() {}

@@ -28,7 +28,9 @@ public final class ImportApi implements ImportPlatform {
     /** The field of a database that is not null while its import is unfinished. */
     public static final String FIELD = "import";
 
-    /** Below the API's limit. The end of a longer description has the name of the database or the file. */
+    /**
+     * This length is below the API's limit. The end of a longer description has the name of the database or the file.
+     */
     private static final int SOURCE_LENGTH = 150;
 
     private static final Duration REPORT_LIMIT = Duration.ofMinutes(2);

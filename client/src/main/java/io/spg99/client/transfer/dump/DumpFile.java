@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
-/** A dump on disk. Its format and compression are told by its content, never by its name. */
+/** A dump on disk. Its format and compression are recognized by its content, never by its name. */
 public record DumpFile(Path path, Format format, Compression compression) {
 
     public enum Format {

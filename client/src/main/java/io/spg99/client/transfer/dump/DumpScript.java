@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The statements of a plain dump of one database. It passes over the {@link PsqlCommands} that need no effect here,
- * and refuses all others. It also leaves out what {@code --clean} drops, because the target is empty.
+ * The statements of a plain dump of one database. It skips the {@link PsqlCommands} that need no effect here, and
+ * refuses all others. It also leaves out what {@code --clean} drops, because the target is empty.
  */
 public final class DumpScript {
 

@@ -9,7 +9,7 @@ final class ScriptInput {
 
     static final int END = SqlSplitter.END;
 
-    /** Also the limit of the look ahead. */
+    /** This is also the limit of the look-ahead. */
     static final int BUFFER_BYTES = 1 << 16;
 
     private final InputStream in;
@@ -26,7 +26,7 @@ final class ScriptInput {
         return line;
     }
 
-    /** Returns the byte that is so far ahead, or {@link #END}. */
+    /** Returns the byte at this distance ahead, or {@link #END}. */
     int peek(int ahead) throws IOException {
         while (position + ahead >= limit) {
             if (ahead >= buffer.length || !fill()) {

@@ -46,7 +46,7 @@ final class DumpContents {
     private boolean stopsPgRestore;
     private boolean setsSequences;
 
-    /** Only a file in UTF-16 is searched for them. */
+    /** Only a file in UTF-16 is searched for such letters. */
     private boolean hasLettersOutsideAscii;
 
     private long rowBytes;

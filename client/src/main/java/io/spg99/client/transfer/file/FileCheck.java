@@ -125,7 +125,7 @@ final class FileCheck {
         return Set.copyOf(extensions);
     }
 
-    /** @param fileEncoding that of the database too, unless the dump says otherwise */
+    /** @param fileEncoding the file's encoding, which is also the database's unless the dump says otherwise */
     List<ImportFinding> findings(TargetFacts target, ImportOptions options, String fileEncoding) {
         List<ImportFinding> findings = new ArrayList<>(target.extensions(extensions.stream()
                 .filter(name -> !options.excludedExtensions().contains(name))

@@ -111,7 +111,7 @@ public final class FileSource implements TransferSource {
     @Override
     public void finish(TransferTarget target) {
         contents().roles().ownerInheritance().apply(target);
-        // The user accepts other rows if the source's owner has passed all policies, and so have its views.
+        // The user accepts other rows if the source's owner has bypassed all policies, and so have its views.
         if (!options.accepted().contains(Difference.OTHER_ROWS)) {
             LimitedViews.ofDumpIn(target, options).hideRows(target, file::programs);
         }

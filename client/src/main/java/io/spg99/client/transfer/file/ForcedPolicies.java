@@ -42,7 +42,7 @@ final class ForcedPolicies {
         }
     }
 
-    /** A dump has no attributes of roles, so only its name tells that an owner has passed all policies. */
+    /** A dump has no attributes of roles, so only an owner's name tells that it has bypassed all policies. */
     List<ImportFinding> findings(Optional<String> databaseOwner) {
         List<String> hidden = new ArrayList<>();
         List<String> named = new ArrayList<>();

@@ -28,7 +28,10 @@ final class LaggingSequences {
 
     private LaggingSequences() {}
 
-    /** @param areOfSource whether the file has set them, so that they lag at the source too and must stay as they are */
+    /**
+     * @param areOfSource whether the file has set the sequences, so that they lag at the source too and must stay as
+     *     they are
+     */
     static void settle(Connection target, boolean areOfSource, Progress progress) throws SQLException {
         List<String> corrections = new ArrayList<>();
         for (String query : SmallQueries.strings(target, QUERIES)) {

@@ -188,7 +188,7 @@ final class ScriptLoader {
     }
 
     private void grant(DumpStatement statement) throws BadDump {
-        // An error that was passed over would roll back the file's transaction unnoticed.
+        // An ignored error would roll back the file's transaction unnoticed.
         if (!isOutsideTransaction()) {
             run(statement, statement.text());
             return;
@@ -208,7 +208,7 @@ final class ScriptLoader {
             SmallQueries.execute(
                     connection, inserts.stream().map(DumpStatement::text).collect(Collectors.joining(";")));
         } catch (SQLException e) {
-            // They were rolled back together, so running them one by one finds the line.
+            // The statements were rolled back together, so running them one by one finds the line.
             if (isOutsideTransaction()) {
                 for (DumpStatement insert : inserts) {
                     run(insert, insert.text());

@@ -15,7 +15,7 @@ enum StatementTreatment {
     INSERT,
     /** GRANT, REVOKE and ALTER DEFAULT PRIVILEGES. */
     PRIVILEGE,
-    /** It runs when the roles are mapped: the refresh of a materialized view, or an event trigger. */
+    /** The statement runs after the roles are mapped. It refreshes a materialized view, or creates an event trigger. */
     LAST,
     /** A setting of the database, or of a role in it. */
     SETTING,

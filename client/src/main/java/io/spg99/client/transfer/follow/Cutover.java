@@ -90,7 +90,7 @@ final class Cutover {
             }
         }
         int sequences = completeOrReopen(new QuietSource(link, here, FollowDeadline.after(limit), ignoredRoles));
-        // If this fails, it may have taken effect all the same, so the source stays read-only.
+        // If this call fails, it may still have taken effect, so the source stays read-only.
         target.finish();
         progress.say(String.format(
                 Locale.ROOT,

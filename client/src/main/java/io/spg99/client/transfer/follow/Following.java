@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What can be done with a database that follows its source: show the lag, compare, cut over, or give up.
+ * The operations on a database that follows its source: show the lag, compare, cut over, or give up.
  *
  * <p>A cutover takes effect when it removes the import's mark. If it is interrupted before that, the next one follows
  * again and repeats every check. If it is interrupted later, the next one only cleans up.

@@ -23,7 +23,10 @@ import java.util.stream.Stream;
 /** A server that is copied and then followed. */
 public final class LiveSource implements TransferSource {
 
-    /** Ends the description of such a source, so that a later command knows that the import may have changed it. */
+    /**
+     * This suffix ends the description of such a source, so that a later command knows that the import may have changed
+     * it.
+     */
     public static final String SUFFIX = " (--follow)";
 
     private final ServerSource server;

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  * Waits for a time in which the source has no clients and its tables do not change. It makes the source read-only at
  * the beginning of that time, and reads within it what replication does not carry.
  *
- * <p>The source's WAL cannot tell whether they change, because other databases and VACUUM write to it too. But each
- * transaction that arrives takes a transaction ID in the target, where nothing else writes.
+ * <p>The source's WAL cannot tell whether the tables change, because other databases and VACUUM write to it too. But
+ * each transaction that arrives takes a transaction ID in the target, where nothing else writes.
  */
 final class QuietSource {
 

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  */
 record SourceBaseline(int dumpMajor, Map<String, String> rolesAndSettings, Map<String, String> storage) {
 
-    /** That of an import which an earlier release has begun. */
+    /** The baseline of an import that an earlier release has begun. */
     static final SourceBaseline UNKNOWN = new SourceBaseline(0, Map.of(), Map.of());
 
     private static final String STORAGE = """

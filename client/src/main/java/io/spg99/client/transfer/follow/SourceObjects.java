@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /**
  * The publication and the replication slot that an import creates at its source.
  *
- * @param name of both, and of the subscription
+ * @param name the name of both, and of the subscription
  */
 public record SourceObjects(String name) {
 

@@ -20,7 +20,7 @@ final class DumpedColumnVersions {
 
     static final int CHUNK = 1 << 20;
 
-    /** Longer than any match, so that each match is wholly in one chunk. */
+    /** The overlap is longer than any match, so that each match is wholly in one chunk. */
     private static final int OVERLAP = 100;
 
     private DumpedColumnVersions() {}

@@ -196,6 +196,6 @@ public record UpgradeStatements(String build, Duration limit) {
     }
 
     private static String script(String name) {
-        return ClassPathText.read(UpgradeStatements.class, "" + name);
+        return ClassPathText.read(UpgradeStatements.class, name);
     }
 }

@@ -26,8 +26,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * One Pageserver: hands every command to the actor of its timeline. Registers with the receptionist under
- * {@link ReceptionistPageservers#KEY}. Child of whoever assembles the node. Keeps nothing that is not in object storage.
+ * The root actor of one Pageserver. It passes each command to the actor of its timeline, and registers with the
+ * receptionist under {@link ReceptionistPageservers#KEY}. All its lasting state is in object storage.
  */
 public final class Pageserver extends AbstractBehavior<PageserverCommand> {
 

@@ -67,7 +67,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         INSTANCE
     }
 
-    /** What a snapshot has replaced is old enough to be deleted. */
+    /** The objects that a snapshot has replaced are old enough to be deleted. */
     private enum Old implements Message {
         INSTANCE
     }

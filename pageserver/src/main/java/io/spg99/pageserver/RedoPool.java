@@ -36,7 +36,7 @@ final class RedoPool {
         });
     }
 
-    /** For a cleanup, whose end nobody awaits. */
+    /** Runs a cleanup, whose end nobody awaits. */
     void execute(Requester requester, Runnable work) {
         var _ = threads.submit(requester, Executors.callable(work)).exceptionally(failure -> {
             LOG.warn("a worker could not clean up after a timeline", failure);

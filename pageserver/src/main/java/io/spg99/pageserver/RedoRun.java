@@ -30,7 +30,7 @@ final class RedoRun<T> implements Runnable {
             begin();
             result.complete(work.call());
         } catch (Throwable e) {
-            // An error, too: the timeline waits for the end of its work.
+            // Errors complete the result too, because the timeline waits for the end of its work.
             result.completeExceptionally(e);
         } finally {
             end();

@@ -25,7 +25,9 @@ public record BuildDirectories(List<Path> directories) {
     /** The name of an entry begins with this if it is only there for pg_dump and pg_restore. */
     public static final String CLIENT = "client-";
 
-    /** @param addedAt adding an installation again renews it */
+    /**
+     * @param addedAt when the installation was last added
+     */
     public record Entry(Path path, FileTime addedAt) {
 
         public boolean hasOnlyClients() {

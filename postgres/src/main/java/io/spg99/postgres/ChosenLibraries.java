@@ -8,7 +8,10 @@ import java.util.List;
 /** Finds the libraries that a database's setting {@code preload_libraries} names. */
 public final class ChosenLibraries {
 
-    /** This library takes from the chosen ones what the platform does not allow, so it follows them directly. */
+    /**
+     * This library removes from the chosen libraries the features that the platform forbids, so it is loaded directly
+     * after them.
+     */
     private static final String RULES = "spg99_preload";
 
     private ChosenLibraries() {}

@@ -28,7 +28,10 @@ public record CondaPrefix(String prefix) {
 
     private static final List<String> DIRECTORIES = List.of("/bin", "/lib", "/share", "/share/zoneinfo");
 
-    /** Empty for other builds. The prefix differs from the root if the environment was moved or copied. */
+    /**
+     * Returns empty if the build is not conda's. The prefix differs from the root if the environment was moved or
+     * copied.
+     */
     static Optional<CondaPrefix> of(Installation installation) throws IOException {
         if (!Files.isDirectory(installation.root().resolve("conda-meta"))) {
             return Optional.empty();

@@ -30,12 +30,15 @@ public final class InstalledPostgres {
 
     private static final String NAME = "installed-";
 
-    /** Changes whenever the making of the platform's directory changes. */
+    /** Increase this whenever the code builds the platform's directory differently. */
     private static final int RECIPE = 3;
 
     private static final Pattern SHARE_PATH = Pattern.compile("^share_path=(.+)$", Pattern.MULTILINE);
 
-    /** Links would not do for these programs, because they look for the server and its files around their real place. */
+    /**
+     * These programs are copied instead of linked, because they look for the server and its files relative to their
+     * real path.
+     */
     private static final List<String> COPIED = List.of("postgres", "initdb", "pg_ctl");
 
     private InstalledPostgres() {}
@@ -105,7 +108,10 @@ public final class InstalledPostgres {
         }
     }
 
-    /** Changes when a file is installed, upgraded or removed, and when the data directory is moved. */
+    /**
+     * Returns a digest that changes when a file is installed, upgraded or removed, and when the data directory is
+     * moved.
+     */
     private static String digest(Installation installation, Path parent) throws IOException {
         MessageDigest digest = Digests.sha256();
         digest.update((RECIPE + " " + parent + "\n").getBytes(StandardCharsets.UTF_8));
@@ -129,7 +135,7 @@ public final class InstalledPostgres {
             copyPrograms(installation, directories(aside, layout.programs()), own);
             linkAll(root.resolve(layout.libraries()), directories(aside, layout.libraries()));
             if (layout.programs().equals("bin")) {
-                // What the programs themselves may have been built to load from beside them.
+                // The programs may have been built to load libraries from this directory.
                 linkAll(root.resolve("lib"), directories(aside, "lib"));
             }
             Path shared = directories(aside, layout.shared());
@@ -140,7 +146,7 @@ public final class InstalledPostgres {
             Files.move(aside, own, StandardCopyOption.ATOMIC_MOVE);
         } catch (FileSystemException e) {
             if (!Files.isDirectory(own)) {
-                throw e; // or else another process was faster
+                throw e; // Otherwise another process was faster.
             }
         } finally {
             FileTree.delete(aside);
@@ -165,7 +171,7 @@ public final class InstalledPostgres {
         }
     }
 
-    /** For everybody to read, whatever the umask. */
+    /** Creates directories that everybody may read, whatever the umask. */
     private static Path directories(Path top, String names) throws IOException {
         Path directory = top;
         Files.setPosixFilePermissions(top, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -175,7 +181,7 @@ public final class InstalledPostgres {
         return directory;
     }
 
-    /** What is there already is left as it is. */
+    /** Links each entry of {@code from} into {@code to}. Entries that exist there are kept. */
     private static void linkAll(Path from, Path to) throws IOException {
         for (Path file : Installation.children(from)) {
             Path link = to.resolve(file.getFileName());

@@ -13,24 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes that are about to become servers: a shell that has a session, the user and the parent-death signal of a server
- * already, and waits for the command that takes its place. One is kept ready, because to get there takes four programs and
- * as many milliseconds. It ends with this JVM.
+ * Starts servers through a prepared shell. That shell already has a server's session, user and parent-death signal, and
+ * waits for the command that replaces it. One shell is kept ready, because preparing it takes four programs and a few
+ * milliseconds. It ends with this JVM.
  */
 final class Launchers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Launchers.class);
 
     /**
-     * Reads a directory, variables of the environment, a dash and a command, a line for each word, up to an empty one. Without
-     * a command it was not needed.
+     * This script reads a directory, environment variables, a dash and a command, with one word on each line, up to an
+     * empty line. It gets no command if the shell is not needed.
      */
     private static final String SCRIPT =
             "set --; while IFS= read -r word && [ -n \"$word\" ]; do set -- \"$@\" \"$word\";"
                     + " done; [ $# -gt 1 ] || exit 0; cd \"$1\" || exit 1; shift;"
                     + " while [ \"$1\" != - ]; do export \"$1\"; shift; done; shift; exec \"$@\"";
 
-    /** A new one is made when the start that used the last one is likely over. */
+    /** The next shell is prepared after this delay, when the start that used the last one is probably over. */
     private static final long REFILL_DELAY_MILLIS = 1000;
 
     private static final Map<Kind, Process> WAITING = new ConcurrentHashMap<>();
@@ -72,7 +72,7 @@ final class Launchers {
         if (process == null || !process.isAlive()) {
             process = ParentDeath.start(launcher(kind));
         }
-        // The stream is the caller's, as the process is.
+        // The caller owns the process, and so its stream.
         @SuppressWarnings("resource")
         OutputStream out = process.getOutputStream();
         out.write(input.toString().getBytes(StandardCharsets.UTF_8));

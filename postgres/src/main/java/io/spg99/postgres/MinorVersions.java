@@ -4,14 +4,17 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What depends on the minor version of a build. */
+/** Knows which fixes and features each minor version of PostgreSQL has. */
 public final class MinorVersions {
 
     private static final Pattern MINOR = Pattern.compile("\\d+\\.(\\d{1,4})");
 
     private MinorVersions() {}
 
-    /** Returns the release that has the same fixes as the bundled build. A test ties the first to the POM. */
+    /**
+     * Returns the release that has the same fixes as the bundled build. A test compares the bundled major version's
+     * with the POM.
+     */
     static String fixed(PostgresMajor major) {
         return switch (major) {
             case V17 -> "17.12";

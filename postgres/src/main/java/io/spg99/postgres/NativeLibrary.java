@@ -10,10 +10,13 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
-/** Our native libraries for PostgreSQL processes, from the class path onto disk. */
+/** Copies the platform's native libraries and programs from the class path to disk. */
 public final class NativeLibrary {
 
-    /** What the dynamic linker takes as it is. It also replaces words that begin with a dollar sign. */
+    /**
+     * Matches a path that the dynamic linker takes literally. The linker splits at spaces and colons, and replaces
+     * words that begin with a dollar sign.
+     */
     private static final Pattern PLAIN = Pattern.compile("[^\\s:$]+");
 
     private NativeLibrary() {}

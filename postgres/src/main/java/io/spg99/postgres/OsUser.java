@@ -21,11 +21,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The operating system user PostgreSQL runs as. It refuses to run as root; started as root we step down to
- * {@code postgres}, or {@code nobody} where there is none.
+ * The operating system user that runs PostgreSQL. PostgreSQL refuses to run as root, so a platform that runs as root
+ * uses {@code postgres}, or {@code nobody} if that user does not exist.
  *
- * @param name     in the system's user database
- * @param switched true if we are root and programs for this user go through {@code setpriv}
+ * @param name the name in the system's user database
+ * @param switched true if this JVM runs as root, and starts this user's programs through {@code setpriv}
  */
 public record OsUser(String name, int uid, int gid, boolean switched) {
 
@@ -33,7 +33,9 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
     private static final int LONGEST_PATH = 4096;
     private static final List<String> UNPRIVILEGED = List.of("postgres", "nobody");
 
-    /** @throws IOException if we are root and there is no user to step down to, or no {@code setpriv} */
+    /**
+     * @throws IOException if this JVM runs as root, and no other user or no {@code setpriv} is available
+     */
     public static OsUser forPostgres() throws IOException {
         int uid = ownUid();
         if (uid != ROOT) {
@@ -122,7 +124,9 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         return directory;
     }
 
-    /** The same in {@link CompanionDirectory#TEMPORARY}, under a name that leaves room for that of a socket. */
+    /**
+     * Creates a private directory in {@link CompanionDirectory#TEMPORARY}, with a path short enough to hold a socket.
+     */
     public Path createShortPrivateDirectory() throws IOException {
         Path directory =
                 Files.createTempDirectory(CompanionDirectory.TEMPORARY, "spg99-", DurableFiles.PRIVATE_DIRECTORY);
@@ -130,7 +134,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         return directory;
     }
 
-    /** Makes a file or directory this user's. */
+    /** Makes this user the owner of a file or directory. */
     public void own(Path path) throws IOException {
         if (switched) {
             Files.setAttribute(path, "unix:uid", uid, LinkOption.NOFOLLOW_LINKS);
@@ -138,7 +142,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         }
     }
 
-    /** Makes a directory and all it holds this user's. */
+    /** Makes this user the owner of a directory and its contents. */
     public void ownTree(Path root) throws IOException {
         if (!switched) {
             return;
@@ -172,7 +176,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         own(file);
     }
 
-    /** Writes down where {@code directory} is, for {@link #recorded}. */
+    /** Writes the path of {@code directory} into a file, for {@link #recorded}. */
     public void record(Path file, Path directory) throws IOException {
         writePrivate(file, (directory.toAbsolutePath() + "\n").getBytes(StandardCharsets.UTF_8));
     }

@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes that end with this JVM, however that ends. The kernel sends them a signal when the <em>thread</em> is gone that has started
- * them, so all come from one that stays.
+ * Starts processes that end with this JVM, however it ends. The kernel signals such a process when the <em>thread</em>
+ * that started it ends, so one permanent thread starts them all.
  */
 final class ParentDeath {
 
     private static final Logger LOG = LoggerFactory.getLogger(ParentDeath.class);
 
-    /** The thread that stays. */
+    /** The permanent thread that starts the processes. */
     static final ScheduledExecutorService SPAWNER = Executors.newSingleThreadScheduledExecutor(
             task -> Thread.ofPlatform().name("postgres-spawner").daemon().unstarted(task));
 
@@ -33,13 +33,13 @@ final class ParentDeath {
 
     private ParentDeath() {}
 
-    /** Whether {@code setpriv} can ask for that signal here. The first call blocks. */
+    /** Returns whether this machine's {@code setpriv} can request a parent-death signal. The first call blocks. */
     static boolean isSupported() {
         return Setpriv.KNOWS_SIGNAL;
     }
 
     /**
-     * The command that becomes {@code program}. Needs {@link #isSupported}.
+     * Returns a command that requests the signal and then executes {@code program}. Needs {@link #isSupported}.
      *
      * @param signal      its name, without SIG
      * @param credentials options of {@code setpriv}: a later change of the user would clear the signal
@@ -53,7 +53,7 @@ final class ParentDeath {
         return command;
     }
 
-    /** Starts it on {@link #SPAWNER}, which must not be the caller. Blocks for some milliseconds. */
+    /** Starts the process on {@link #SPAWNER}, which must not be the calling thread. Blocks for some milliseconds. */
     static Process start(ProcessBuilder builder) throws IOException {
         CompletableFuture<Process> started = CompletableFuture.supplyAsync(
                 () -> {
@@ -78,7 +78,7 @@ final class ParentDeath {
         }
     }
 
-    /** A class of its own, so that it is asked once, and after the thread is there. */
+    /** This holder class makes the check run only once, and only after {@link #SPAWNER} exists. */
     private static final class Setpriv {
         private static final Duration DEADLINE = Duration.ofSeconds(10);
 

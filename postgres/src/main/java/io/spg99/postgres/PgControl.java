@@ -37,7 +37,10 @@ public final class PgControl {
     private static final int MIN_RECOVERY_POINT = 136;
     private static final int MIN_RECOVERY_TIMELINE = 144;
 
-    /** From wal_level to track_commit_timestamp: the settings that a hot standby compares with its own. */
+    /**
+     * The offset of the fields from wal_level to track_commit_timestamp, which a hot standby compares with its own
+     * settings.
+     */
     private static final int LIMITS = 172;
 
     private static final int LIMITS_LENGTH = 32;
@@ -105,8 +108,8 @@ public final class PgControl {
     }
 
     /**
-     * Where the WAL of a server ends that was shut down in order: behind the last checkpoint record, 114 bytes long and filled
-     * up to a multiple of 8, with the header of the page on which it goes on if it crosses one.
+     * Returns where the WAL ends after a clean shutdown, which is after the last checkpoint record. That record has 114
+     * bytes and is padded to a multiple of 8. If it crosses a page boundary, the next page's header counts too.
      */
     public Lsn shutdownEnd() {
         Lsn begin = checkpoint();
@@ -151,12 +154,12 @@ public final class PgControl {
         return bytes.getInt(SEGMENT_SIZE);
     }
 
-    /** True if the cluster was shut down in order. */
+    /** True if the cluster was shut down cleanly. */
     public boolean isShutDown() {
         return bytes.getInt(STATE) == SHUT_DOWN;
     }
 
-    /** True if a server in recovery was shut down in order. */
+    /** True if a server in recovery was shut down cleanly. */
     public boolean isShutDownInRecovery() {
         return bytes.getInt(STATE) == SHUT_DOWN_IN_RECOVERY;
     }
@@ -184,7 +187,10 @@ public final class PgControl {
                         .put(LIMITS, limits.bytes, LIMITS, LIMITS_LENGTH));
     }
 
-    /** For a result of {@link #beginningAt}: the WAL from the segment's start to the end of the checkpoint record. */
+    /**
+     * Returns the WAL from the segment's start to the end of the checkpoint record. Call it only on a result of
+     * {@link #beginningAt}.
+     */
     public byte[] firstWal(long systemIdentifier) {
         int length = RECORD_HEADER + 2 + CHECKPOINT_LENGTH;
         // The transaction, the previous record, the resource manager and the kind of record are all 0.

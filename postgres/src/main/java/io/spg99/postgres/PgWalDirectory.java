@@ -17,8 +17,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * The {@code pg_wal} a server starts to recover with: checks what was fetched, and makes recovery end exactly where the WAL
- * is to end.
+ * The {@code pg_wal} from which a server recovers. This class checks the fetched WAL, and makes recovery stop exactly
+ * at {@code end}.
  *
  * @param systemIdentifier of the database it must belong to
  * @param segmentSize      WAL segment size in bytes
@@ -40,16 +40,16 @@ public record PgWalDirectory(
     }
 
     /**
-     * From where on WAL is needed if recovery begins at {@code redo}. Before {@link #prepare}, {@link #writeHead} makes up for the
-     * part of the first segment that lies before it.
+     * Returns the position from which WAL is needed if recovery begins at {@code redo}. Call {@link #writeHead} before
+     * {@link #prepare}, to stand in for the part of the first segment before that position.
      */
     public static Lsn needed(Lsn redo) {
         return new Lsn(redo.value() & -WalFiles.PAGE);
     }
 
     /**
-     * The last WAL of a server that has shut down in order: what is {@link #needed} to recover from its shutdown checkpoint. Empty if
-     * that lies in two segments.
+     * Returns the WAL that is {@linkplain #needed needed} to recover from the shutdown checkpoint of a cleanly stopped
+     * server. The result is empty if that WAL spans two segments.
      */
     public static byte[] shutdownCheckpoint(Path pgdata, PgControl control) throws IOException {
         int segmentSize = control.segmentSize();
@@ -68,8 +68,8 @@ public record PgWalDirectory(
     }
 
     /**
-     * Writes the header of the first segment's first page if the WAL that is there begins {@code from} a later one: PostgreSQL looks at
-     * it whenever it opens a segment.
+     * Writes the header of the first segment's first page, if the fetched WAL begins on a later page, at {@code from}.
+     * PostgreSQL checks that header whenever it opens a segment.
      */
     public void writeHead(Lsn from) throws IOException {
         if (from.isAfter(start)) {
@@ -186,8 +186,8 @@ public record PgWalDirectory(
     }
 
     /**
-     * Besides {@link #writeHistory} makes empty history files for the numbers between the parent and {@code generation}, so that
-     * PostgreSQL takes the next free number, {@code generation}, for its own TLI.
+     * Calls {@link #writeHistory}, and creates empty history files for the numbers between the parent and
+     * {@code generation}, so that PostgreSQL takes the next free number, {@code generation}, for its own TLI.
      */
     public void writeHistories(int generation) throws IOException {
         writeHistory();

@@ -19,10 +19,10 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
 
 /**
- * Stock PostgreSQL server binaries on disk, in a directory of the platform's own: unpacked from the Maven artifact on the class path, or
- * {@linkplain InstalledPostgres taken} from an installation.
+ * The binaries of a stock PostgreSQL server, in one of the platform's directories. They are unpacked from the Maven
+ * artifact on the class path, or {@linkplain InstalledPostgres taken} from an installation.
  *
- * @param home    directory with all of it; beside it is room for libraries of ours
+ * @param home    the directory of the whole build; the platform's libraries go beside it
  * @param version for instance {@code 17.11}
  * @param layout  of {@code home}
  * @param build   empty for the bundled PostgreSQL. For an installed one it names the version of ICU, such as
@@ -31,7 +31,8 @@ import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
 public record PostgresBinaries(Path home, String version, Layout layout, String build) {
 
     /**
-     * Where things are, below one directory. PostgreSQL finds the rest from where its programs are, as it was laid out when it was built.
+     * The directories of a build, relative to its root. PostgreSQL finds its other files relative to its programs, in
+     * the layout that it was built with.
      *
      * @param programs  {@code postgres} and {@code initdb}
      * @param libraries what SQL calls {@code $libdir}
@@ -84,11 +85,11 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
     }
 
     /**
-     * Unpacks the binaries to {@code <directory>/<version>} unless they are there already. Safe with several processes at
-     * once: each unpacks aside and the first rename wins.
+     * Unpacks the binaries to {@code <directory>/<version>} unless they are there already. Several processes may call
+     * it at once: each unpacks into a temporary directory, and the first rename wins.
      *
-     * @throws IOException if this is no platform that binaries exist for, this build lacks the platform's libraries, or
-     *     the directory cannot be written
+     * @throws IOException if no binaries exist for this machine, this build lacks the platform's libraries, or the
+     *     directory cannot be written
      */
     public static PostgresBinaries unpack(Path directory) throws IOException {
         requireGlibc(Path.of("/"), architecture());
@@ -108,7 +109,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
         }
     }
 
-    /** Elsewhere the programs cannot even be started, and the system says that they do not exist. */
+    /** Without glibc the programs cannot start, and the system misleadingly reports that they do not exist. */
     static void requireGlibc(Path root, String architecture) throws IOException {
         String loader = architecture.equals("amd64") ? "lib64/ld-linux-x86-64.so.2" : "lib/ld-linux-aarch64.so.1";
         if (!Files.exists(root.resolve(loader))) {
@@ -127,7 +128,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
             try {
                 unpackArchive(prepared);
             } catch (AccessDeniedException | ReadOnlyFileSystemException e) {
-                extract(archive(), aside); // it is somebody else's, who has not used it yet
+                extract(archive(), aside); // The cache belongs to another user, who has not filled it yet.
                 return;
             }
         }

@@ -62,7 +62,7 @@ public final class PostgresBuilds implements AutoCloseable {
 
     private final Set<Path> tidied = new HashSet<>();
 
-    /** The preferred one first. */
+    /** The preferred build comes first. */
     private volatile Map<String, PostgresBinaries> added = Map.of();
 
     private volatile Map<Path, String> unusable = Map.of();
@@ -105,7 +105,7 @@ public final class PostgresBuilds implements AutoCloseable {
         return standardName;
     }
 
-    /** Has the files of all added builds. */
+    /** Returns the directory that has the files of all added builds. */
     public Path copies() {
         return copies;
     }

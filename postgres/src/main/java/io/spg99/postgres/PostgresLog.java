@@ -10,16 +10,18 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Passes a server's log lines on to the logger {@code postgres}. What the tenant's own statements cause (errors, warnings)
- * is DEBUG: it is theirs, may hold their data, and says nothing about the server. So is what comes beside a message, a detail
- * for instance, which may quote a statement.
+ * Passes a server's log lines on to the logger {@code postgres}. Errors and warnings that the tenant's own statements
+ * cause are logged at DEBUG, because they may hold the tenant's data and say nothing about the server. So are the lines
+ * that accompany a message, such as a detail, because they may quote a statement.
  */
 public final class PostgresLog {
 
     private static final Logger LOG = LoggerFactory.getLogger("postgres");
     private static final Pattern SEVERITY = Pattern.compile("\\b(PANIC|FATAL|ERROR|WARNING|LOG):  ");
 
-    /** As {@code log_line_prefix = '[%p] %b '}, or the same with {@code %e}, writes it, before a severity. */
+    /**
+     * Matches the prefix that {@code log_line_prefix = '[%p] %b '} writes, with or without {@code %e}, and a severity.
+     */
     private static final Pattern PROCESS =
             Pattern.compile("^\\[\\d+] ([a-z ]+) (?:[0-9A-Z]{5} )?(?:PANIC|FATAL|ERROR|WARNING|LOG):  ");
 
@@ -38,7 +40,8 @@ public final class PostgresLog {
     private PostgresLog() {}
 
     /**
-     * A sink for the lines of one server that has a tenant, or none yet; {@code context} becomes the logging context (MDC).
+     * Returns a sink for the log of a server that has a tenant or will get one. {@code context} becomes the logging
+     * context (MDC).
      *
      * <p>Its {@code log_line_prefix} must be {@code '[%p] %b '} or {@code '[%p] %b %e '}.
      */
@@ -49,7 +52,7 @@ public final class PostgresLog {
         });
     }
 
-    /** The same for a server that no tenant ever reaches: all of its messages count. */
+    /** Returns a sink for a server that no tenant can reach, so none of its messages is lowered to DEBUG. */
     public static Consumer<String> platformSink(Map<String, String> context) {
         return sink(context, line -> SEVERITY.matcher(line).find());
     }

@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 /**
  * One running PostgreSQL server over one data directory.
  *
- * <p>It does not outlive this JVM, however that ends: the kernel sends the postmaster SIGQUIT (immediate shutdown) when
- * the thread that started it is gone, which is why all servers come from the one thread of {@link ParentDeath}.
- * Where {@code setpriv --pdeathsig} is missing, a small shell watches over it instead. It runs in a session of its own, so
- * that Ctrl-C in a terminal reaches us and not the server.
+ * <p>The server never outlives this JVM. The kernel sends the postmaster SIGQUIT (immediate shutdown) when the thread
+ * that started it ends, so the permanent thread of {@link ParentDeath} starts all servers. Where
+ * {@code setpriv --pdeathsig} is missing, a small watchdog shell sends the signal instead. The server runs in a session
+ * of its own, so that Ctrl-C in a terminal reaches only the JVM.
  */
 public final class PostgresProcess {
 
@@ -48,7 +48,7 @@ public final class PostgresProcess {
     /** Longest part of a log line that is kept, in bytes: a statement in it may be of any length. */
     private static final int LINE_LIMIT = 4096;
 
-    /** From SIGQUIT to SIGKILL; the postmaster itself kills its children after 5 s. */
+    /** The time between SIGQUIT and SIGKILL. The postmaster itself kills its children after 5 s. */
     private static final Duration QUIT_DEADLINE = Duration.ofSeconds(2);
 
     /** How long after the postmaster's end we wait for the rest of its log. */
@@ -61,18 +61,18 @@ public final class PostgresProcess {
     private static final String HELD = "spg99_guard: held";
     private static final String PORT_TAKEN = "Address already in use";
 
-    /** An exit status above this one is that plus the number of a signal. */
+    /** A process that a signal has killed exits with this status plus the signal's number. */
     private static final int SIGNALLED = 128;
 
     /**
      * What to start.
      *
      * @param dataDirectory belongs to {@code user}, mode 0700
-     * @param environment   beside what every server has
-     * @param settings      override postgresql.conf; they are visible to everybody on this machine: no secrets
-     * @param held          the server makes its memory and waits for {@link #proceed}; it must load the guard library
-     * @param log           gets each line of the server's log, on a thread of its own
-     * @param wrapper       a command that gets the server's command as further arguments and executes it; may be empty
+     * @param environment variables in addition to those that every server gets
+     * @param settings override postgresql.conf; every user of this machine can see them, so they must hold no secret
+     * @param held the server allocates its shared memory and waits for {@link #proceed}; it must load the guard library
+     * @param log gets each line of the server's log, on a thread of its own
+     * @param wrapper a command that gets the server's command as further arguments and executes it; may be empty
      */
     public record Launch(
             PostgresBinaries binaries,
@@ -89,7 +89,7 @@ public final class PostgresProcess {
             wrapper = List.copyOf(wrapper);
         }
 
-        /** Without a wrapper. */
+        /** Creates a launch without a wrapper. */
         public Launch(
                 PostgresBinaries binaries,
                 OsUser user,
@@ -144,7 +144,8 @@ public final class PostgresProcess {
     }
 
     /**
-     * Starts a server; returns at once, {@link #ready} tells when it takes connections. Blocks for some milliseconds.
+     * Starts a server without waiting for it. {@link #ready} completes when it accepts connections. Blocks for some
+     * milliseconds.
      *
      * @throws IOException if no process could be started
      */
@@ -183,8 +184,8 @@ public final class PostgresProcess {
     }
 
     /**
-     * Completes when a server that is to be held has read its configuration and made its memory: its directory may be renamed
-     * then. Fails if it ends before that.
+     * Completes when a held server has read its configuration and allocated its shared memory. Its directory may be
+     * renamed then. Fails if the server ends before that.
      */
     public CompletionStage<Void> held() {
         return held.minimalCompletionStage();
@@ -282,7 +283,10 @@ public final class PostgresProcess {
         return FailureLines.failure(lastLines());
     }
 
-    /** For a server without clients: the {@link #loggedFailure}, or else the first FATAL, or else the last line. */
+    /**
+     * Returns the {@link #loggedFailure}, or else the first FATAL, or else the last line. Use it only for a server
+     * without clients.
+     */
     public String lastError() {
         List<String> lines = lastLines();
         return FailureLines.failure(lines)
@@ -294,7 +298,7 @@ public final class PostgresProcess {
     /** Says which process has ended the server, and how. Call it only after the {@link #exit}. */
     public String causeOfExit() {
         int status = process.exitValue();
-        // A program that fails before PostgreSQL runs has no format of its log.
+        // A program that fails before PostgreSQL runs does not write in PostgreSQL's log format.
         boolean hasServed = Stream.of(ready, readable).anyMatch(stage -> stage.state() == Future.State.SUCCESS);
         return loggedFailure()
                 .or(() -> status > SIGNALLED
@@ -303,13 +307,14 @@ public final class PostgresProcess {
                 .orElseGet(() -> hasServed ? "the postmaster has exited, and has logged no error" : lastError());
     }
 
-    /** True if the server could not start because its port was taken meanwhile: another one may do. */
+    /** Returns true if the server could not start because its port was taken meanwhile. Another port may work. */
     public boolean portWasTaken() {
         return lastLines().stream().anyMatch(line -> line.contains(PORT_TAKEN));
     }
 
     /**
-     * Stops the server; what does not obey within {@code deadline} is told to stop immediately, and 2 s later killed.
+     * Stops the server. If it still runs after {@code deadline}, it gets an immediate shutdown, and is killed 2 s
+     * later.
      *
      * @return as {@link #exit}
      */
@@ -363,7 +368,9 @@ public final class PostgresProcess {
         CompletableFuture.anyOf(held, readable, ready).thenRun(() -> signal("HUP"));
     }
 
-    /** A server that was held has no autovacuum until this is called; to any other it means nothing. Does not block for long. */
+    /**
+     * Starts autovacuum in a server that was held, which has none until then. Other servers ignore it. Blocks briefly.
+     */
     public void startAutovacuum() {
         signal("USR2");
     }
@@ -385,8 +392,8 @@ public final class PostgresProcess {
     }
 
     /**
-     * Tells a server in standby mode to replay what it has in pg_wal and then to begin a TLI of its own. To be called once
-     * its startup process runs: the postmaster removes an earlier request. Does not block for longer than a file takes.
+     * Tells a server in standby mode to replay the WAL in pg_wal, and then to begin a TLI of its own. Call it only when
+     * the startup process runs, because the postmaster removes an earlier request. Blocks only to create a file.
      *
      * @throws IOException if the request could not be written
      */
@@ -439,7 +446,10 @@ public final class PostgresProcess {
         }
     }
 
-    /** A postmaster has run there, has seen the shutdown through, and has removed its lock file: that it does after its last child's end. */
+    /**
+     * Returns true if a postmaster has run there, has completed its shutdown, and has removed its lock file. It removes
+     * that file only after its last child has ended.
+     */
     private static boolean hasEndedInOrder(Path dataDirectory) {
         try {
             if (Files.size(dataDirectory.resolve("postmaster.opts")) == 0
@@ -449,7 +459,7 @@ public final class PostgresProcess {
             PgControl control = PgControl.read(dataDirectory);
             return control.isShutDown() || control.isShutDownInRecovery();
         } catch (IOException e) {
-            return false; // nothing is known of it
+            return false; // The server's state is unknown.
         }
     }
 
@@ -504,7 +514,10 @@ public final class PostgresProcess {
         }
     }
 
-    /** Line 7 of postmaster.pid: key and id of the segment. The file is removed at an orderly end. */
+    /**
+     * Removes the shared memory segment whose key and ID are in line 7 of postmaster.pid. A clean shutdown removes that
+     * file.
+     */
     private static void removeSharedMemory(Path dataDirectory) throws IOException {
         Path pidFile = dataDirectory.resolve("postmaster.pid");
         if (!Files.exists(pidFile)) {
@@ -551,7 +564,7 @@ public final class PostgresProcess {
             lastLines.addLast(line);
         }
         if (FailureLines.saysThatALibraryIsMissing(line)) {
-            // Without it the server would take what its files lack for zeros, or for what the base image has.
+            // Without the library, the server would read zeros or the base image's data where its files lack blocks.
             LOG.error("killing PostgreSQL because a required library was not loaded: pid={} {}", pid(), line);
             kill();
         }
@@ -569,7 +582,7 @@ public final class PostgresProcess {
         }
     }
 
-    /** Starts the shell that stands in for the parent-death signal: when we are gone, its input ends. */
+    /** Starts the shell that replaces the parent-death signal. Its input is closed when this JVM ends. */
     private void watch() throws IOException {
         String script = "trap '' INT HUP TERM; if read -r word; then exit 0; fi; kill -QUIT \"$0\"";
         List<String> command = new ArrayList<>();

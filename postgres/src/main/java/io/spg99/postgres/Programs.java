@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Short-lived helper programs. They end with this JVM, where {@code setpriv} is installed: one that went on would write into directories
- * while the next start removes them.
+ * Runs short-lived helper programs. Where {@code setpriv} is installed, they end with this JVM, because a surviving
+ * program would write into directories while the next start removes them.
  */
 public final class Programs {
 
@@ -47,7 +47,7 @@ public final class Programs {
         return runAsGiven(tied, environment, input, deadline);
     }
 
-    /** The same as {@code user}. */
+    /** Runs a program in the same way, as {@code user}. */
     public static String run(
             OsUser user, List<String> command, Map<String, String> environment, String input, Duration deadline)
             throws IOException {
@@ -57,7 +57,7 @@ public final class Programs {
         return runAsGiven(asUser, environment, input, deadline);
     }
 
-    /** The same with PostgreSQL's environment and without input. */
+    /** Runs a program as {@code user}, with PostgreSQL's environment and without input. */
     static String run(OsUser user, List<String> command, Duration deadline) throws IOException {
         return run(user, command, PostgresProcess.environment(), "", deadline);
     }

@@ -8,8 +8,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends signals that Java cannot send. One shell, started at the first signal, sends them all: a new process for each would
- * cost some milliseconds. It ends with this JVM, when its input does, and is replaced if it has ended.
+ * Sends signals that Java cannot send. One shell, started at the first signal, sends them all: a new process for each
+ * would cost some milliseconds. The shell ends with this JVM, which closes its input. A shell that has ended earlier is
+ * replaced.
  */
 final class Signals {
 

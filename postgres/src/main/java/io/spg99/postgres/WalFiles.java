@@ -19,7 +19,7 @@ public final class WalFiles {
     /** Length of the header of every other page. */
     public static final int SHORT_HEADER = 24;
 
-    /** Where that header has the system identifier. */
+    /** The offset of the system identifier in the header of a segment's first page. */
     public static final int SYSTEM_IDENTIFIER_OFFSET = 24;
 
     /** XLP_LONG_HEADER, among the bits at {@link #INFO_OFFSET}. */
@@ -50,7 +50,7 @@ public final class WalFiles {
                     header.getInt(SEGMENT_SIZE_OFFSET));
         }
 
-        /** As {@link #read} takes it. */
+        /** Encodes the header in the form that {@link #read} decodes. */
         public ByteBuffer bytes() {
             return ByteBuffer.allocate(LONG_HEADER)
                     .order(ByteOrder.LITTLE_ENDIAN)

@@ -1,6 +1,7 @@
 /**
- * Running stock PostgreSQL: its binaries, the user it runs as, one server process, its control file. Knows nothing of
- * generations; whoever needs a PostgreSQL server starts it with this.
+ * This package finds and installs builds of stock PostgreSQL, runs a server process as the right user, and reads its
+ * log, control file and WAL files. It knows nothing about generations, so any part that needs a PostgreSQL server can
+ * use it.
  */
 @NullMarked
 package io.spg99.postgres;

@@ -38,10 +38,11 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * One Safekeeper: hands every command to the actor of its timeline, in order, and answers for timelines it does not have.
- * Child of whoever assembles the node, which is to end when this actor does; timelines are its children while they are in
- * use. Another child, {@link StoreSeat}, lists it under {@link ReceptionistSafekeepers#key} once this store is known to have its seat.
- * When that one ends the store was replaced: nothing is answered from then on.
+ * The root actor of one Safekeeper. It passes each command to the actor of its timeline, in order, and answers for
+ * timelines that it does not have. Each timeline in use has a child actor. The node must end when this actor does.
+ *
+ * <p>Another child, {@link StoreSeat}, registers it under {@link ReceptionistSafekeepers#key} once this store is known
+ * to hold its seat. If that child ends, the store was replaced, and this actor answers nothing from then on.
  */
 public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
 
@@ -97,12 +98,13 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     }
 
     /**
-     * Locks the directory and binds the WAL server, both released when the behavior stops. Blocks; to be called once
-     * per start, not for a restart by supervision.
+     * Locks the directory and binds the WAL server, and releases both when the behavior stops. Blocks. Call it once per
+     * start, and not for a restart by supervision.
      *
-     * @param caughtUp run once, when it has its seat and follows the writers that the others follow; must not block
-     * @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block
-     * @throws IOException what is wrong with the directory, its other user, or the address
+     * @param caughtUp runs once, when the store holds its seat and follows the same writers as the others; it must not
+     *     block
+     * @param diskFailed runs at least every few seconds while the files of a timeline cannot be used; it must not block
+     * @throws IOException if the directory is unusable or in use, or the address cannot be bound
      */
     public static Behavior<SafekeeperCommand> create(
             SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed) throws IOException {
@@ -137,7 +139,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         }
     }
 
-    /** One that cannot be read is opened, which says what is wrong with it. */
+    /** Returns empty for a timeline that cannot be read. It is then opened, which reports the error. */
     private static Optional<TimelineLog.AtRest> atRest(SafekeeperStore store, TimelineId timeline) {
         try {
             FileWalDisk disk = store.existingDisk(timeline);

@@ -8,17 +8,17 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 import java.nio.file.Path;
 
 /**
- * What makes a Safekeeper.
+ * The settings of one Safekeeper.
  *
- * @param directory  its own, for timelines and spare segments; created if missing
- * @param bindHost   address its WAL server listens on
- * @param port       port of the WAL server; 0 takes a free one
- * @param publicHost host at which others reach the WAL server
- * @param identity   certificate with common name {@link TlsIdentity#SAFEKEEPER}
- * @param connector  how it reaches writers and other Safekeepers
- * @param maxWal     bytes of a timeline's WAL that no snapshot makes superfluous, at which it takes no more from the writer. It
- *                   may become more by what the writer puts between two checkpoints, and by what generations write when they start
- * @param atOnce    a new store takes the seat of one that is gone even while another is being given what the others have
+ * @param directory its own directory for timelines and spare segments; it is created if missing
+ * @param bindHost the address on which its WAL server listens
+ * @param port the port of the WAL server; 0 takes a free one
+ * @param publicHost the host at which others reach the WAL server
+ * @param identity a certificate with the common name {@link TlsIdentity#SAFEKEEPER}
+ * @param connector connects to writers and other Safekeepers
+ * @param maxWal the bytes of a timeline's WAL beyond its newest snapshot at which the Safekeeper takes no more from the
+ *     writer. The WAL between two checkpoints, and the WAL of starting generations, may exceed this limit
+ * @param atOnce a new store takes the seat of a lost one even while another store is still being refilled
  */
 public record SafekeeperSettings(
         SafekeeperId id,
@@ -33,12 +33,12 @@ public record SafekeeperSettings(
         SafekeeperGroup group,
         LineageCuts cuts) {
 
-    /** Where {@code group} is in the configuration. */
+    /** The configuration path of {@code group}. */
     public static final String GROUP = "spg99.safekeeper.group";
 
-    /** Where {@code atOnce} is in the configuration. */
+    /** The configuration path of {@code atOnce}. */
     public static final String AT_ONCE = "spg99.safekeeper.replace-at-once";
 
-    /** Where {@code maxWal} is in the configuration. */
+    /** The configuration path of {@code maxWal}. */
     public static final String MAX_WAL = "spg99.safekeeper.max-wal";
 }

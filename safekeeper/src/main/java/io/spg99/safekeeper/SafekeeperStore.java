@@ -31,7 +31,7 @@ record SafekeeperStore(Path timelinesDirectory, FileChannel lockFile, SpareSegme
     /** @throws IOException if the directory cannot be used, or another instance uses it */
     static SafekeeperStore open(Path directory) throws IOException {
         DurableFiles.createDirectories(directory);
-        // Everybody's data is in there, and the Unix socket that asks for no password.
+        // The directory has the data of all tenants, and the secret of the Unix socket.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
         FileChannel lockFile =
                 FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -67,7 +67,7 @@ record SafekeeperStore(Path timelinesDirectory, FileChannel lockFile, SpareSegme
         return FileWalDisk.of(directory(timeline), segmentSize, spares);
     }
 
-    /** Null if the timeline was never begun here. */
+    /** Returns null if the timeline was never created here. */
     @Nullable
     FileWalDisk existingDisk(TimelineId timeline) throws IOException {
         return FileWalDisk.existing(directory(timeline), spares);

@@ -19,8 +19,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One timeline on one Safekeeper. Child of {@link Safekeeper}; runs on a dispatcher of its own, where it may block for the
- * length of a sync. What it does is {@link TimelineProtocol}'s. It closes a timeline that nobody uses, and its parent then stops it.
+ * The actor of one timeline on one Safekeeper, and a child of {@link Safekeeper}. It runs on a dispatcher of its own,
+ * where it may block for the length of a sync. {@link TimelineProtocol} makes all its decisions. It closes a timeline
+ * that nobody uses, and its parent then stops it.
  */
 final class SafekeeperTimeline extends AbstractBehavior<TimelineProtocol.Message> {
 

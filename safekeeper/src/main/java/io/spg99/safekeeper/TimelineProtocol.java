@@ -62,7 +62,7 @@ public final class TimelineProtocol {
         PROGRESS,
         REPORT,
         REOPEN,
-        /** Generations have ended, which leave room to be given back. */
+        /** Generations have ended, so the unused space in their segment files can be freed. */
         TIDY,
         /** No request for the deleted timeline has arrived for a while. */
         FORGET
@@ -252,7 +252,7 @@ public final class TimelineProtocol {
         return true;
     }
 
-    /** Plans to free space. Generations that follow one another quickly do not put that off. */
+    /** Plans to free space. A quick series of generations does not postpone that. */
     private void tidySoon() {
         if (!timers.isTimerActive(Tick.TIDY)) {
             timers.startSingleTimer(Tick.TIDY, TIDY_AFTER);
@@ -488,7 +488,7 @@ public final class TimelineProtocol {
         }
     }
 
-    /** Whatever follows or fetches for a lower generation ends before {@code generation} is promised (W2). */
+    /** Stops any receiver or fetch of a lower generation, before {@code generation} is promised (W2). */
     private void makeWay(TimelineLog open, int generation) {
         if (generation > open.view().promised()) {
             follower.stop();
@@ -534,7 +534,7 @@ public final class TimelineProtocol {
                         from,
                         establish.end(),
                         establish.generation());
-        // The time that began with the promise may be over, and no other promise may come for months.
+        // The timer that the promise has started may have fired already, and the next promise may be months away.
         tidySoon();
         fetch.start(open, establish, from);
     }

@@ -1,4 +1,7 @@
-/** The Safekeeper: keeps WAL; three per timeline, two of them make a commit durable. */
+/**
+ * This package has the Safekeeper's actors and its protocol. A Safekeeper stores WAL. Each timeline has three of them,
+ * and a commit is durable once two have it.
+ */
 @NullMarked
 package io.spg99.safekeeper;
 

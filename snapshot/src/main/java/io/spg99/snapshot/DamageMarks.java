@@ -29,12 +29,12 @@ public final class DamageMarks {
                 .collect(Collectors.toSet());
     }
 
-    /** Blocks. Returns false if the object was marked already. */
+    /** Marks an object, and returns false if it was marked already. Blocks. */
     public static boolean put(ObjectStore objects, String key) throws IOException {
         return objects.putIfAbsent(TableObject.originalKey(key) + SUFFIX, new byte[0]);
     }
 
-    /** Blocks. */
+    /** Removes an object's mark. Blocks. */
     public static void remove(ObjectStore objects, String key) throws IOException {
         objects.delete(key + SUFFIX);
     }

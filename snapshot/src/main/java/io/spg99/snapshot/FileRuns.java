@@ -10,7 +10,10 @@ public record FileRuns(List<Run> all) {
     /** How many runs on each side of a block {@link #inGroupOf} looks at. */
     private static final int NEIGHBOURS = 64;
 
-    /** Where {@code count} blocks from block number {@code first} on are, in order. The file must have them. */
+    /**
+     * Returns the runs that hold {@code count} blocks from block number {@code first} on, in order. The file must have
+     * these blocks.
+     */
     public List<Run> of(int first, int count) {
         int end = first + count;
         List<Run> parts = new ArrayList<>();
@@ -24,12 +27,14 @@ public record FileRuns(List<Run> all) {
         return parts;
     }
 
-    /** The run that holds a block, which the file has. */
+    /** Returns the run that holds a block. The file must have that block. */
     public Run at(int block) {
         return all.get(indexOf(block));
     }
 
-    /** The part of a run around {@code block}, which the file has, that is in one group of a layer. */
+    /**
+     * Returns the part of a run around {@code block} that lies in one group of a layer. The file must have that block.
+     */
     Run groupAround(int block) {
         Run run = at(block);
         int inGroup = Math.floorMod(run.position() + block - run.first(), LayerFormat.GROUP);
@@ -37,7 +42,9 @@ public record FileRuns(List<Run> all) {
                 Math.max(run.first(), block - inGroup), Math.min(run.end(), block - inGroup + LayerFormat.GROUP));
     }
 
-    /** The blocks near {@code block}, which is in a layer, that share its group. They include the block itself. */
+    /**
+     * Returns the blocks near {@code block} that share its group, including the block itself. It must be in a layer.
+     */
     List<Run> inGroupOf(int block) {
         int index = indexOf(block);
         Run own = all.get(index);
@@ -54,7 +61,7 @@ public record FileRuns(List<Run> all) {
         return found;
     }
 
-    /** Index of the run that holds block number {@code block}, which the file has. */
+    /** Returns the index of the run that holds block number {@code block}. The file must have that block. */
     int indexOf(int block) {
         int low = 0;
         int high = all.size() - 1;

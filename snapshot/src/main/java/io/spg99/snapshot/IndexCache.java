@@ -90,7 +90,7 @@ public final class IndexCache {
         return entry.heapBytes() > capacity / 4;
     }
 
-    /** Does not block. */
+    /** Returns the entry if it is cached. Does not block. */
     public synchronized <E extends Entry> Optional<E> peek(Source<E> source) {
         return entries.get(source).map(source.type()::cast);
     }

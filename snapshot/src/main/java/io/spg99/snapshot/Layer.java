@@ -7,13 +7,13 @@ import java.util.regex.Pattern;
 /**
  * A layer as a manifest names it.
  *
- * @param name           last word of its key
- * @param blocks         number of blocks in it, whoever refers to them
- * @param bytes          length of the object
- * @param owner          the timeline that wrote it, which is part of its key and of its index's checksum; empty for the
- *                       manifest's own timeline
+ * @param name the last part of its key
+ * @param blocks the number of blocks in it, whether or not the manifest refers to them
+ * @param bytes length of the object
+ * @param owner the timeline that wrote it, which is part of its key and of its index's checksum; empty for the
+ *     manifest's own timeline
  * @param blocksInTables how many of its blocks the manifest's run tables refer to, so that compaction need not load
- *                       them
+ *     them
  */
 public record Layer(String name, int blocks, long bytes, Optional<TimelineId> owner, int blocksInTables) {
 
@@ -62,7 +62,10 @@ public record Layer(String name, int blocks, long bytes, Optional<TimelineId> ow
                 && name.endsWith(other.name.substring(name.length() - 2 * Integer.BYTES));
     }
 
-    /** When the layer of that name was begun, in milliseconds since 1970; it is a name as {@link #name} makes it. */
+    /**
+     * Returns when the writing of a layer began, in milliseconds since 1970. The name must be one that {@link #name}
+     * has made.
+     */
     public static long madeAtMillis(String name) {
         return Long.parseLong(name.substring(0, 12), 16);
     }

@@ -15,7 +15,7 @@ final class LayerContents {
 
     private final Manifest manifest;
 
-    /** Number of each file's first run, counted through all files; then of the run after the last. */
+    /** The number of each file's first run, counted through all files. The last element is the total number of runs. */
     private final int[] firstRuns;
 
     /** For each layer its runs, in the order of positions: position &lt;&lt; 32 | number. */
@@ -73,7 +73,7 @@ final class LayerContents {
         return found;
     }
 
-    /** Files without runs share their number with the one after them, which has it. */
+    /** A file without runs has the same first number as the next file, to which that run belongs. */
     private int fileOf(int number) {
         int low = 0;
         int high = firstRuns.length - 2;

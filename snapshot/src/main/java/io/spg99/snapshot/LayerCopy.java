@@ -238,7 +238,10 @@ public final class LayerCopy {
         return unreached.get(group) || (plausible.get(group) && !verified.get(group));
     }
 
-    /** Returns false if the layer is as a snapshot has stored it. A repair that leaves blocks out pads the last group. */
+    /**
+     * Returns false if the layer is exactly as a snapshot has stored it. A repair that leaves blocks out pads the last
+     * group.
+     */
     public boolean mayBeRebuilt() throws IOException {
         if (!verified.get(groups - 1)) {
             return true;

@@ -31,7 +31,10 @@ import java.util.zip.CRC32C;
  */
 public final class LayerFormat {
 
-    /** Blocks compressed together: more of them compress better, and a read of one block decompresses them all. */
+    /**
+     * The number of blocks that are compressed together. More blocks compress better, but a read of one block
+     * decompresses them all.
+     */
     public static final int GROUP = 8;
 
     public static final int MAGIC = 0x4C475053;
@@ -77,7 +80,7 @@ public final class LayerFormat {
     }
 
     public static byte[] header(UUID timeline) {
-        // The id's digits in their own order.
+        // These calls keep the ID's digits in their written order.
         return SnapshotBytes.buffer(HEADER)
                 .putInt(MAGIC)
                 .putInt(VERSION)

@@ -19,7 +19,7 @@ import java.util.List;
 /** Writes one layer to a stream, block by block. For one thread. */
 public final class LayerWriter implements Closeable {
 
-    /** Blocks are compressed while a redo worker's result is waited for: fast rather than small. */
+    /** The level favours speed over size, because somebody may be waiting for the redo worker's result. */
     public static final int LEVEL = 1;
 
     /** One thread compresses this many groups at a time, which share the cost of a new zstd context. */
@@ -85,7 +85,7 @@ public final class LayerWriter implements Closeable {
         return blocks;
     }
 
-    /** Writes what is missing; nothing can be added afterwards. The stream stays open. */
+    /** Writes the last group, the index and the footer. Nothing can be added afterwards. The stream stays open. */
     public void finish() throws IOException {
         int rest = blocks % LayerFormat.GROUP;
         if (rest > 0) {

@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A snapshot: the complete state of a timeline's files at {@code end}. PostgreSQL started on them as a standby needs the WAL
- * from {@code redo} on.
+ * A snapshot: the complete state of a timeline's files at {@code end}. A standby that starts on these files needs the
+ * WAL from {@code redo} on.
  *
- * @param systemIdentifier PostgreSQL's, as in the files' {@code pg_control}
- * @param segmentSize      of WAL, in bytes
- * @param image            key of the base image, which holds what never changed
- * @param generation       whose WAL ends at {@code end}
- * @param redo             where PostgreSQL begins to replay
- * @param end              end of the checkpoint record that was the target of redo; no byte here is newer
- * @param madeAtMillis     when it was made, in milliseconds since 1970
- * @param layers           those that {@code files} refer to; a later snapshot keeps their order
- * @param directories      all of them, parents first
- * @param files            by path, including the {@link PatchFiles}
+ * @param systemIdentifier PostgreSQL's system identifier, as in the files' {@code pg_control}
+ * @param segmentSize the size of a WAL segment in bytes
+ * @param image the key of the base image, which holds the blocks that have never changed
+ * @param generation the generation whose WAL ends at {@code end}
+ * @param redo where PostgreSQL begins to replay
+ * @param end the end of the checkpoint record that was the target of redo; no byte of the snapshot is newer
+ * @param madeAtMillis when it was made, in milliseconds since 1970
+ * @param layers the layers that {@code files} refer to; a later snapshot keeps their order
+ * @param directories all directories, parents first
+ * @param files all files in the order of their paths, including the {@link PatchFiles}
  */
 public record Manifest(
         TimelineId timeline,
@@ -79,7 +79,7 @@ public record Manifest(
         return !files.isEmpty() && PatchFiles.isOne(files.getLast());
     }
 
-    /** What of the files is in layers, uncompressed: bytes. */
+    /** Returns the uncompressed size in bytes of the files' blocks that are in layers. */
     public long storedBytes() {
         return Blocks.SIZE
                 * files.stream().mapToLong(SnapshotFile::storedBlocks).sum();

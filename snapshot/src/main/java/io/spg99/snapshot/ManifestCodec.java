@@ -48,7 +48,7 @@ public final class ManifestCodec {
     private static final int HEADER = 16;
     private static final int LEVEL = 3;
 
-    /** Ten bytes per run: a database of a terabyte in single blocks. */
+    /** A run takes ten bytes, so this is enough for a database of a terabyte in single blocks. */
     private static final int LONGEST_BODY = 1 << 30;
 
     /**
@@ -159,7 +159,9 @@ public final class ManifestCodec {
         });
     }
 
-    /** @param object name to report if this is no manifest, whole and unchanged */
+    /**
+     * @param object the name to report if the bytes are not an intact manifest
+     */
     public static Manifest decode(String object, byte[] bytes) throws CorruptSnapshotException {
         int version = verify(object, bytes);
         return parse(object, bytes, in -> readRest(in, readHead(in, version), version));
@@ -248,7 +250,7 @@ public final class ManifestCodec {
         List<String> directories = new ArrayList<>();
         for (int count = in.count(); count > 0; count--) {
             directories.add(in.path());
-            // Checked at once, because each path can repeat the one before it for two bytes.
+            // The path is checked at once, because two bytes are enough to repeat the whole path before it.
             SnapshotFile.requirePath(directories.getLast());
         }
         List<SnapshotFile> files = new ArrayList<>();

@@ -9,7 +9,7 @@ import java.io.IOException;
 @FunctionalInterface
 public interface ObjectBytes {
 
-    /** Blocks. The result ends before the first byte that this place lacks. */
+    /** Reads a range. The result ends before the first byte that this place lacks. Blocks. */
     byte[] read(ObjectRange range) throws IOException;
 
     static ObjectBytes of(ObjectStore objects) {

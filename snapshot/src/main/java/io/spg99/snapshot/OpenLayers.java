@@ -19,7 +19,9 @@ final class OpenLayers {
 
     private static final long HEAP = Runtime.getRuntime().maxMemory();
 
-    /** What scans leave for their next reads belongs to the process, so it does not grow with the awake databases. */
+    /**
+     * All scans of the process share these chunks, so their memory does not grow with the number of awake databases.
+     */
     private static final LayerChunks CHUNKS = new LayerChunks(Math.min(HEAP / 16, 64 << 20));
 
     /** Groups of patches, and the groups that a scan has used in part. */

@@ -25,10 +25,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** A PostgreSQL data directory as snapshots see it. */
+/** A PostgreSQL data directory, from which snapshots are made and into which they are written. */
 public record PostgresDirectory(Path root) {
 
-    /** Directories at the top of which everything is kept. Of all others only the directory itself is. */
+    /** The top-level directories whose contents a snapshot keeps. Of the others, it keeps only the empty directory. */
     private static final Set<String> KEPT = Set.of(
             "base", "global", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_twophase", "pg_xact");
 
@@ -36,7 +36,10 @@ public record PostgresDirectory(Path root) {
 
     public static final String CONTROL = "global/pg_control";
 
-    /** Temporary relations and sort files; what PostgreSQL itself removes when it begins to recover. */
+    /**
+     * Matches the files that PostgreSQL itself removes when it begins to recover, such as temporary relations and sort
+     * files.
+     */
     private static final Pattern TRANSIENT =
             Pattern.compile("(.*/)?(t[0-9]+_[0-9]+.*|pgsql_tmp.*|pg_internal\\.init.*|[^/]*\\.tmp)");
 
@@ -45,13 +48,13 @@ public record PostgresDirectory(Path root) {
     /** PostgreSQL and snapshots ignore a database's directory with this ending. */
     private static final String SET_ASIDE = ".tmp";
 
-    /** What tells whether a file was written to. */
+    /** A file's size and modification time, which show whether it was written to. */
     public record Stamp(long size, long modifiedNanos) {}
 
-    /** What a directory holds that belongs into a snapshot. */
+    /** The directories and files of a data directory that belong in a snapshot. */
     public record Content(List<String> directories, Map<String, Stamp> files) {
 
-        /** Of a base image: as a snapshot that needs no layer, which is what a timeline begins with. */
+        /** Describes a base image as a snapshot without layers, which is the first state of a timeline. */
         public Manifest imageManifest(String key, TimelineBase base) {
             List<SnapshotFile> all = new ArrayList<>();
             files.forEach((path, stamp) -> all.add(new SnapshotFile(path, stamp.size(), inImage(stamp.size()))));
@@ -77,7 +80,7 @@ public record PostgresDirectory(Path root) {
                 && !TRANSIENT.matcher(path).matches();
     }
 
-    /** What is there now, to tell later what was written to since. */
+    /** Lists the present content, so that a later comparison shows which files were written to. */
     public Content content() throws IOException {
         List<String> directories = new ArrayList<>();
         Map<String, Stamp> files = new TreeMap<>();
@@ -90,7 +93,7 @@ public record PostgresDirectory(Path root) {
                 }
                 boolean top = path.indexOf('/') < 0;
                 if (!top && !isKept(path)) {
-                    // Empty ones that PostgreSQL needs, as pg_wal/archive_status, it makes itself.
+                    // PostgreSQL itself creates the empty subdirectories that it needs, such as pg_wal/archive_status.
                     return FileVisitResult.SKIP_SUBTREE;
                 }
                 directories.add(path);
@@ -122,7 +125,10 @@ public record PostgresDirectory(Path root) {
         return PgControl.read(image).shutdownEnd().equals(base.end());
     }
 
-    /** For a timeline without a snapshot: the image and a sealed timeline's WAL would make a wrong database. */
+    /**
+     * Refuses a sealed timeline without a snapshot, because the image and that timeline's WAL would make a wrong
+     * database.
+     */
     public static void requireBeginningWith(Path image, TimelineBase base) throws IOException {
         if (!beginsWith(image, base)) {
             throw new IOException("object storage has no readable snapshot of a timeline that a branch, a restore or a"
@@ -140,8 +146,8 @@ public record PostgresDirectory(Path root) {
     }
 
     /**
-     * Makes this directory, a copy of the base image that was not used since, hold all files of a snapshot. Blocks for as long
-     * as that takes; what is new belongs to {@code user}.
+     * Writes all files of a snapshot into this directory, which must be an unused copy of the base image. New files
+     * belong to {@code user}. Blocks.
      *
      * @param present the image's content
      */

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches what recovery will read, before PostgreSQL asks: the WAL says which blocks these are. PostgreSQL itself looks ahead a few hundred
- * blocks, in the order of the WAL, which is any order to the layers: so all eight blocks that are compressed together would have to be
- * written for the sake of one, or be decompressed again for each.
+ * Fetches the blocks that recovery will read, before PostgreSQL asks for them. The WAL names these blocks. PostgreSQL
+ * itself looks ahead only a few hundred blocks, in the order of the WAL, which is random for the layers. So each block
+ * would cost either a write of all eight blocks of its group, or another decompression of that group.
  */
 public final class RecoveryReadAhead {
 
@@ -33,13 +33,13 @@ public final class RecoveryReadAhead {
     private RecoveryReadAhead() {}
 
     /**
-     * Does not block. What cannot be had is fetched when PostgreSQL reads it.
+     * Starts the fetches, and does not block. A block that cannot be fetched now is fetched when PostgreSQL reads it.
      *
-     * @param snapshot what {@code agent} reads
-     * @param wal      where recovery finds it; where a file of it is gone meanwhile, that is all
-     * @param redo     where recovery begins
-     * @param most     bytes to be fetched
-     * @param blocking runs what blocks
+     * @param snapshot the snapshot that {@code agent} reads
+     * @param wal the directory in which recovery finds the WAL; the search ends at a file that is gone meanwhile
+     * @param redo where recovery begins
+     * @param most the most bytes to fetch
+     * @param blocking runs the blocking work
      */
     public static void start(
             SnapshotReader snapshot, ReadThrough agent, PgWalDirectory wal, Lsn redo, long most, Executor blocking) {

@@ -27,7 +27,7 @@ public record RunTables(SnapshotStore store, Manifest manifest) {
         return store.indexes().peek(store.tableOf(file)).flatMap(table -> view(file, table));
     }
 
-    /** It loads the file's run table, if that is not in memory. */
+    /** Returns the runs of a file, and loads its run table if that is not in memory. */
     public FileRuns of(SnapshotFile file) throws IOException {
         return file.table().isEmpty()
                 ? new FileRuns(file.runs())

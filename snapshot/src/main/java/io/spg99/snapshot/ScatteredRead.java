@@ -70,7 +70,7 @@ public final class ScatteredRead {
     private final byte[] result;
     private final boolean isOfScan;
 
-    /** By the number of their base in the result, without the zeros that fill them up. */
+    /** The patches by the number of their base in the result, without their padding of zeros. */
     private final byte[][] patches;
 
     /** @param result where {@link #read} puts the blocks */

@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what is missing of a data directory straight out of a snapshot. */
+/** Reads the missing blocks of a data directory directly from a snapshot. */
 public final class SnapshotBlocks implements BlockSource {
 
     private final SnapshotReader snapshot;
@@ -25,7 +25,9 @@ public final class SnapshotBlocks implements BlockSource {
     private final boolean isOnlySource;
     private final BaseCache bases;
 
-    /** Made when it is first asked for; until it is there only what lies together in a file is known to be together. */
+    /**
+     * This is computed at the first use. Until it is ready, only blocks of the same file are known to share a group.
+     */
     private final AtomicReference<@Nullable CompletableFuture<LayerContents>> contents = new AtomicReference<>();
 
     /**
@@ -50,7 +52,10 @@ public final class SnapshotBlocks implements BlockSource {
         return Blocking.run(blocking, () -> readNow(pieces));
     }
 
-    /** What is compressed together: blocks that changed at the same time, wherever they are. */
+    /**
+     * Returns the blocks that are compressed together with this one. They changed at the same time, and may be in any
+     * file.
+     */
     @Override
     public List<BlockRange> together(RelationFile relation, int block) {
         return snapshot.manifest()

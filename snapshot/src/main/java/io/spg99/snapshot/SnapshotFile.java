@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One file of a snapshot.
  *
- * @param path  relative to the data directory, as in {@code base/16384/2619_vm}
- * @param size  in bytes
- * @param runs  where its blocks are; together exactly the blocks that {@code size} takes, in order
+ * @param path relative to the data directory, as in {@code base/16384/2619_vm}
+ * @param size in bytes
+ * @param runs where its blocks are; they cover exactly the blocks of the file, in order
  * @param table where the runs are stored instead, if they are too many for the manifest
  */
 public record SnapshotFile(String path, long size, List<Run> runs, Optional<StoredTable> table) {
@@ -19,7 +19,10 @@ public record SnapshotFile(String path, long size, List<Run> runs, Optional<Stor
     private static final int MOST_SLASHES = 7;
     private static final int LONGEST_PATH = 255;
 
-    /** Neither of them is a layer: the same block of the same file in the base image; nothing but zeros. */
+    /**
+     * These two values stand in for a layer. {@code IMAGE} means the same block of the same file in the base image, and
+     * {@code ZEROS} means a block of zeros.
+     */
     public static final int IMAGE = -1;
 
     public static final int ZEROS = -2;
@@ -42,7 +45,7 @@ public record SnapshotFile(String path, long size, List<Run> runs, Optional<Stor
             return first + count;
         }
 
-        /** Its blocks from number {@code from} up to, but without, number {@code to}. */
+        /** Returns its blocks from number {@code from}, inclusive, to number {@code to}, exclusive. */
         public Run part(int from, int to) {
             return new Run(from, to - from, layer, position + from - first);
         }

@@ -88,12 +88,12 @@ public final class SnapshotReader {
         return new ArrayList<>(tables.of(file).all());
     }
 
-    /** Of another snapshot of the same timeline. */
+    /** Returns a reader of another snapshot of the same timeline. */
     public SnapshotReader at(Manifest other) {
         return new SnapshotReader(store, other, image, other.hasPatches());
     }
 
-    /** Blocks of a file; 0 if the snapshot does not have it. */
+    /** Returns the number of blocks in a file, or 0 if the snapshot does not have it. */
     public int blocks(RelationFile file) {
         return manifest.file(file.path()).map(SnapshotFile::blocks).orElse(0);
     }
@@ -179,7 +179,7 @@ public final class SnapshotReader {
     }
 
     /**
-     * Does the same, and offers the cache each block before its patch is applied.
+     * Reads the blocks of these ranges, and offers the cache each block before its patch is applied.
      *
      * @throws CorruptSnapshotException if what is stored is not what was written
      */

@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * timelines/&lt;id&gt;/held/&lt;generation&gt;-&lt;end&gt;-&lt;generation&gt;   a generation that reads a snapshot, and which
  * </pre>
  *
- * Only WAL that two Safekeepers have becomes part of a snapshot: each of them is in every later generation's history.
+ * Only WAL that two Safekeepers have becomes part of a snapshot, so every snapshot is in the history of every later
+ * generation.
  */
 public final class SnapshotStore {
 
@@ -68,7 +69,7 @@ public final class SnapshotStore {
                 key(layer.owner(), layer.name()), layer.owner().orElse(timeline), layer.blocks(), layer.bytes());
     }
 
-    /** Of a file that has a run table. */
+    /** Returns the source of a file's run table. The file must have one. */
     public RunTable.Source tableOf(SnapshotFile file) {
         StoredTable table = file.table().orElseThrow();
         String key = key(table.object().owner(), table.object().name());
@@ -89,8 +90,9 @@ public final class SnapshotStore {
     }
 
     /**
-     * The newest snapshot; empty if there is none yet. One that is damaged, and its copy, is named in the log and left out: with the one
-     * before it, or the base image, and the archived WAL everything is there, if later.
+     * Returns the newest snapshot, or empty if there is none yet. A snapshot whose manifest and copy are both damaged
+     * is logged and skipped. The archived WAL then gives the same data from the previous snapshot or the base image,
+     * only more slowly.
      */
     public Optional<Manifest> newest() throws IOException {
         Optional<String> known = indexes.lastNewest(timeline);
@@ -110,7 +112,7 @@ public final class SnapshotStore {
         return objects.listAfter(prefix, first.substring(0, first.length() - 1));
     }
 
-    /** The newest snapshot that ends at or before {@code end}; empty if there is none. As {@link #newest}. */
+    /** Like {@link #newest}, but only for the snapshots that end at or before {@code end}. */
     public Optional<Manifest> newestUpTo(Lsn end) throws IOException {
         return newestOf(
                 names().stream().filter(name -> !endOf(name).isAfter(end)).toList());
@@ -210,10 +212,11 @@ public final class SnapshotStore {
     }
 
     /**
-     * Makes a snapshot real, at once or not at all. Its layers must be there already.
+     * Publishes a snapshot atomically. Its layers must be stored already.
      *
-     * @return false if there is a snapshot of that end already, or a later one; that one stays
-     * @throws IOException if a layer is not there: another Pageserver has made newer snapshots meanwhile, and deleted it
+     * @return false if a snapshot with the same or a later end exists; that one stays
+     * @throws IOException if a layer is missing, because another Pageserver has made newer snapshots meanwhile and
+     *     deleted it
      */
     public boolean publish(Manifest manifest) throws IOException {
         return publish(manifest, Optional.empty());
@@ -268,7 +271,7 @@ public final class SnapshotStore {
                 objects.delete(manifests() + name(manifest));
                 throw e;
             }
-            // Should this fail, the next call finds the snapshot there: it goes without a copy.
+            // If this fails, the next call finds the snapshot published, and it stays without a copy.
             put(copies() + name(manifest), encoded);
         }
         return published;
@@ -341,17 +344,20 @@ public final class SnapshotStore {
         return keys;
     }
 
-    /** A generation reads this snapshot: none of its objects is deleted until {@link #release}, or the generation is long over. */
+    /**
+     * Records that a generation reads this snapshot. None of its objects is deleted until {@link #release}, or until
+     * the generation is long over.
+     */
     public void hold(int generation, Manifest manifest) throws IOException {
         objects.putIfAbsent(held(generation, manifest), new byte[0]);
     }
 
-    /** Whether a snapshot was not deleted yet, with its whole timeline for instance. */
+    /** Returns whether a snapshot still exists. It may have been deleted, for example with its whole timeline. */
     public boolean has(Manifest manifest) throws IOException {
         return objects.exists(manifests() + name(manifest));
     }
 
-    /** The generation has ended. */
+    /** Removes the hold of a generation that has ended. */
     public void release(int generation, Manifest manifest) throws IOException {
         objects.delete(held(generation, manifest));
     }
@@ -385,7 +391,7 @@ public final class SnapshotStore {
         return addedBytes.get();
     }
 
-    /** All that object storage holds of the timeline, snapshots and archived WAL above all: bytes. */
+    /** Returns the size in bytes of all of the timeline's objects, which are mostly snapshots and archived WAL. */
     public long storedBytes() throws IOException {
         return objects.size("timelines/" + timeline + "/");
     }
@@ -415,13 +421,16 @@ public final class SnapshotStore {
         return "timelines/" + timeline + "/held/";
     }
 
-    /** Its name is random: an object that is there already is this one, put by an attempt whose answer was lost. */
+    /**
+     * Stores a layer. Its name is random, so an existing object of that name is the same layer, from an attempt whose
+     * answer was lost.
+     */
     public void putLayer(Layer layer, Path content) throws IOException {
         objects.putIfAbsent(layerKey(layer.name()), content);
         addedBytes.addAndGet(layer.bytes());
     }
 
-    /** As {@link #putLayer}. */
+    /** Stores an object of run tables, in the same way as {@link #putLayer}. */
     public void putTables(String name, byte[] content) throws IOException {
         objects.putIfAbsent(layerKey(name), content);
         objects.putIfAbsent(TableObject.copyKey(layerKey(name)), content);

@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  * The thin startup image of a snapshot: what PostgreSQL must find on its disk, and a table of everything else, which is read
  * through.
  *
- * @param sizes   the files to be read through, in blocks
- * @param there   of these, the ones that are on the disk already, of the right size
- * @param present of their blocks, those that are on the disk as the snapshot has them
+ * @param sizes the sizes in blocks of the files that are read through
+ * @param there those of the files that are on the disk already, with the right size
+ * @param present their blocks that are on the disk as the snapshot has them
  * @param inImage the blocks of the other files that the base image has as the snapshot does
- * @param image   the base image's files
+ * @param image the base image's files
  */
 public record SoftBasebackup(
         SortedMap<RelationFile, Integer> sizes,
@@ -35,13 +35,12 @@ public record SoftBasebackup(
         Path image) {
 
     /**
-     * Makes directories, the files that are not read through, and what {@link SlruSegments} chooses.
-     * Init forks of unlogged relations are made too, and these relations'
-     * other forks left out: recovery makes them anew from the init forks. Files that the base image has as they are stay as they
-     * are, and are not in the table. Blocks for as long as that takes.
+     * Writes the directories, the files that are not read through, and the parts that {@link SlruSegments} chooses. It
+     * also writes the init forks of unlogged relations, and leaves out their other forks, which recovery creates from
+     * the init forks. Files that are unchanged in the base image stay, and are not in the table. Blocks.
      *
-     * @param pgdata a copy of the base image that was not used since, a part of one, or an empty directory; belongs to {@code user}
-     * @param image  what {@code pgdata} holds
+     * @param pgdata an unused copy of the base image, a part of one, or an empty directory; it belongs to {@code user}
+     * @param image what {@code pgdata} holds
      */
     public static SoftBasebackup lay(SnapshotReader snapshot, Path pgdata, PostgresDirectory.Content image, OsUser user)
             throws IOException {
@@ -65,7 +64,7 @@ public record SoftBasebackup(
                 if (stamp != null) {
                     made.keep(pgdata, file, stamp, relation.get());
                 } else if (relation.get().fork() != RelationFile.Fork.FREE_SPACE_MAP) {
-                    // Free space maps are replaced by those of an estate, and fetched whole for the next one.
+                    // Free space maps are replaced by those of a shutdown state, and fetched whole for the next one.
                     addImageBlocks(file, relation.get(), made.inImage);
                 }
             }
@@ -162,7 +161,10 @@ public record SoftBasebackup(
         }
     }
 
-    /** Tells the agent, which was made with {@link #sizes}, what is there. To be called before PostgreSQL starts. */
+    /**
+     * Tells the agent which files and blocks are on the disk. The agent must have been made with {@link #sizes}. Call
+     * it before PostgreSQL starts.
+     */
     public void tell(ReadThrough agent) throws IOException {
         there.forEach(agent::present);
         present.forEach(agent::present);

@@ -7,7 +7,7 @@ import java.util.Optional;
  * An object that holds run tables: the magic {@code SPGT} and a version, both u32, and then one table after the other.
  * It is named like a layer and stored among the layers, so the same rules protect and delete it.
  *
- * @param owner as of a {@link Layer}
+ * @param owner has the same meaning as in {@link Layer}
  */
 public record TableObject(String name, int bytes, Optional<TimelineId> owner) {
 

@@ -21,7 +21,7 @@ public final class MessageTooLargeException extends IOException implements Stora
         this.type = type;
     }
 
-    /** Looks at the failure and at its causes. */
+    /** Returns this exception if it is the failure or one of its causes. */
     public static Optional<MessageTooLargeException> in(@Nullable Throwable failure) {
         if (failure == null) {
             return Optional.empty();

@@ -1,4 +1,7 @@
 package io.spg99.storage;
 
-/** Marker: serialized with Jackson CBOR. Class names are wire format: do not rename or move such a record. */
+/**
+ * Marks a message that is serialized with Jackson CBOR. Its class name is part of the wire format, so a class that is
+ * renamed or moved needs a line in {@code wire-names.properties}.
+ */
 public interface StorageMessage {}

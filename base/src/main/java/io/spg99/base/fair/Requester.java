@@ -6,7 +6,7 @@ package io.spg99.base.fair;
  */
 public record Requester(String tenant, String database) {
 
-    /** For work that belongs to no particular database of the tenant. */
+    /** Returns the requester of work that belongs to no particular database of the tenant. */
     public static Requester of(String tenant) {
         return new Requester(tenant, "");
     }

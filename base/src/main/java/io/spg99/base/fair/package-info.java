@@ -1,4 +1,4 @@
-/** Queues in which tenants take turns, and then the databases of each tenant. */
+/** This package has queues in which tenants take turns, and then the databases of each tenant. */
 @NullMarked
 package io.spg99.base.fair;
 

@@ -15,7 +15,7 @@ public final class DiskSize {
         return of(directory.getTotalSpace(), directory.getFreeSpace(), directory.getUsableSpace());
     }
 
-    /** The values are from three moments, so they may contradict each other. */
+    /** The values are read at three different moments, so they may contradict each other. */
     static long of(long total, long free, long usable) {
         return total - Math.clamp(free - usable, 0, total);
     }

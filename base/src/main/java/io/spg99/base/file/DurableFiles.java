@@ -62,17 +62,17 @@ public final class DurableFiles {
         sync(parent);
     }
 
-    /** Writes a file that has one writer. Everybody whom the umask allows may read it. */
+    /** Writes a file that no other process writes. Everybody whom the umask allows may read it. */
     public static void write(Path file, byte[] content) throws IOException {
         replace(file, content, mode("rw-r--r--"));
     }
 
-    /** Writes a file that has one writer. Only its owner may read it. */
+    /** Writes a file that no other process writes. Only its owner may read it. */
     public static void writePrivate(Path file, byte[] content) throws IOException {
         replace(file, content, PRIVATE_FILE);
     }
 
-    /** The draft has a fixed name, so the next write removes what a crash has left. */
+    /** The temporary file has a fixed name, so the next write removes what a crash has left. */
     private static void replace(Path file, byte[] content, FileAttribute<?> mode) throws IOException {
         Path draft = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(draft);

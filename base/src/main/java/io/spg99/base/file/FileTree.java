@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Whole directories. Other processes may be removing files from them at the same time. */
+/** Operations on whole directory trees. Other processes may be removing files from them at the same time. */
 public final class FileTree {
 
     private static final int BUFFER = 64 * 1024;
@@ -41,7 +41,8 @@ public final class FileTree {
     }
 
     /**
-     * Makes a directory, with its parents, that PostgreSQL's user may enter, whatever the umask. What is there already stays as it is.
+     * Makes a directory, with its parents, that PostgreSQL's user may enter, whatever the umask. Existing directories
+     * keep their mode.
      *
      * @return {@code directory}
      */
@@ -60,7 +61,7 @@ public final class FileTree {
         return directory;
     }
 
-    /** {@link #makeOpen} for the directory that {@code path} lies in. */
+    /** Calls {@link #makeOpen} for the parent directory of {@code path}. */
     public static void makeParentOpen(Path path) throws IOException {
         Path parent = path.getParent();
         if (parent != null && !Files.isDirectory(parent)) {
@@ -69,10 +70,10 @@ public final class FileTree {
     }
 
     /**
-     * Removes a directory and all it holds, following no links; one that does not exist is no error.
+     * Removes a directory with its contents, without following links. A missing directory is no error.
      *
-     * @throws IllegalArgumentException if it is the root of the file system, or a path without a name, which is the working directory:
-     *     nobody can mean that
+     * @throws IllegalArgumentException if the path is the root of the file system, or is empty and so names the working
+     *     directory
      */
     public static void delete(Path root) throws IOException {
         Path plain = root.normalize();
@@ -109,8 +110,8 @@ public final class FileTree {
     }
 
     /**
-     * Makes a copy of a file, or of a directory and all it holds, that shares the files where the file system lets us: nobody may write to
-     * them. Directories are for everybody to read.
+     * Copies a file or a directory tree, with hard links where the file system allows them. The files must therefore
+     * never be written. Everybody may read the directories.
      *
      * @param copy must not exist, or be an empty directory
      */
@@ -132,7 +133,7 @@ public final class FileTree {
         try {
             Files.createLink(copy, original);
         } catch (IOException | UnsupportedOperationException e) {
-            // On another file system, or somebody else's.
+            // The file is on another file system, or belongs to another user.
             Files.copy(original, copy, LinkOption.NOFOLLOW_LINKS, StandardCopyOption.COPY_ATTRIBUTES);
         }
     }
@@ -210,7 +211,7 @@ public final class FileTree {
     private static boolean read(FileChannel file, ByteBuffer buffer, long position) throws IOException {
         buffer.clear();
         while (buffer.hasRemaining() && file.read(buffer, position + buffer.position()) > 0) {
-            // not full yet
+            // The loop's condition does the reading.
         }
         buffer.flip();
         return buffer.hasRemaining();

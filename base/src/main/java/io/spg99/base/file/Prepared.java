@@ -4,9 +4,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The cache of files that all platforms of one installation share: they take seconds to make and hold no secret. They
- * are made once, in the directory that the system property {@code spg99.prepared} names. Without that property each
- * platform makes its own.
+ * The cache of files that all platforms of one installation share. These files take seconds to make and hold no secret.
+ * They are made once, in the directory that the system property {@code spg99.prepared} names. Without that property,
+ * each platform makes its own.
  */
 public final class Prepared {
 
@@ -14,7 +14,7 @@ public final class Prepared {
 
     private Prepared() {}
 
-    /** Where that of one kind is; it need not exist, and may be somebody else's. */
+    /** Returns the cache directory for one kind of file. It need not exist, and may belong to another user. */
     public static Optional<Path> directory(String kind) {
         return Optional.ofNullable(System.getProperty(PROPERTY))
                 .map(directory -> Path.of(directory).toAbsolutePath().resolve(kind));

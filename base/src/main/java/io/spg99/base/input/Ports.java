@@ -9,13 +9,15 @@ import java.net.ServerSocket;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Ports that a user chose. */
+/** Checks the ports that a user has chosen. */
 public final class Ports {
 
     private Ports() {}
 
     /**
-     * @param ports by the command line option they came from; those that are 0 are any free one
+     * Checks that no port is used twice.
+     *
+     * @param ports the ports by their command line option; 0 means any free port
      * @throws UserError if two are the same
      */
     public static void requireDifferent(Map<String, Integer> ports) {

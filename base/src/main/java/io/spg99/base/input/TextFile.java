@@ -9,7 +9,7 @@ import java.nio.file.Path;
 /** Reads text as editors save it: in UTF-8 with or without a byte order mark, or in UTF-16 with one. */
 public final class TextFile {
 
-    /** No file of settings and no token is near it. */
+    /** This limit is far above the size of any settings file or token. */
     private static final int MAX_BYTES = 1 << 20;
 
     private TextFile() {}

@@ -1,6 +1,6 @@
 package io.spg99.base.input;
 
-/** Something the user must change; the message is one line that says what. */
+/** An error that the user must correct. The message is one line that says what to change. */
 public final class UserError extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

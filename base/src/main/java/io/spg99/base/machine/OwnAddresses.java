@@ -12,15 +12,15 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which hosts are this machine. A path names a Unix socket on every machine, and often the same one of another process: whoever was told a
- * path beside a host uses it only where that host is this machine.
+ * Decides whether a host is this machine. The same socket path can exist on every machine, often for another process.
+ * So a caller that gets a host and a path may use the path only if the host is this machine.
  */
 public final class OwnAddresses {
 
-    /** Addresses come and go; to look costs some system calls. */
+    /** An answer is cached for this long, because addresses change and a lookup costs several system calls. */
     private static final Duration KNOWN_FOR = Duration.ofSeconds(10);
 
-    /** A platform has fewer machines. */
+    /** The most hosts that are cached. A platform has fewer machines than this. */
     private static final int MOST_KNOWN = 10_000;
 
     private static final Map<String, Answer> KNOWN = new ConcurrentHashMap<>();
@@ -29,7 +29,7 @@ public final class OwnAddresses {
 
     private OwnAddresses() {}
 
-    /** The socket, if the part at {@code host} that has it is on this machine and lets us in. May ask for a name's address. */
+    /** Returns the socket if {@code host} is this machine and the socket is accessible. May resolve a host name. */
     public static Optional<Path> socket(String host, Optional<Path> socket) {
         return socket.filter(path -> isOwn(host)).filter(Files::isWritable);
     }
@@ -59,7 +59,7 @@ public final class OwnAddresses {
         try {
             return isOwn(InetAddress.getByName(host));
         } catch (IOException e) {
-            // A name without an address is nobody's.
+            // A name that cannot be resolved is not this machine.
             return false;
         }
     }

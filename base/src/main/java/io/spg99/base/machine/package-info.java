@@ -1,4 +1,4 @@
-/** What a program can know of the machine that it runs on. */
+/** This package finds this machine's own addresses, and the ports on which its processes listen. */
 @NullMarked
 package io.spg99.base.machine;
 

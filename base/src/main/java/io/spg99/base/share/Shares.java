@@ -14,7 +14,10 @@ import java.util.Optional;
  * its database holds little. Of the rest, a database leaves as much as it has borrowed.
  */
 public final class Shares {
-    /** Where these two are not known yet, a caller uses what it knows, such as the client's address. */
+    /**
+     * A tenant and one of its databases. A caller that does not know them yet uses another key, such as the client's
+     * address.
+     */
     public record Holder(String tenant, String database) {}
 
     public record Holding(Holder holder, long amount) {}
@@ -38,12 +41,12 @@ public final class Shares {
     private final long limit;
     private final long reserve;
 
-    /** It has only those who hold something. */
+    /** Has only the tenants that hold something. */
     private final Map<String, Tenant> tenants = new HashMap<>();
 
     private long used;
 
-    /** Has the {@linkplain #usualReserve usual reserve}. */
+    /** Creates shares with the {@linkplain #usualReserve usual reserve}. */
     public Shares(long limit) {
         this(limit, usualReserve(limit));
     }

@@ -22,25 +22,25 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * A Unix socket as PgJDBC uses sockets: blocking streams for one thread, with timeouts and {@code available()}.
- * {@link #close} may come from any thread and ends what blocks; so does an interrupt. Options that only TCP has are
- * accepted and ignored.
+ * Adapts a Unix socket to the way PgJDBC uses sockets: blocking streams for one thread, with timeouts and
+ * {@code available()}. Any thread may call {@link #close}, which ends a blocked call, as an interrupt does. Options
+ * that only TCP has are accepted and ignored.
  */
 public final class UnixSocket extends Socket {
 
     /**
-     * The read timeout with which PgJDBC looks whether something has arrived ({@code PGStream.hasMessagePending}), in
-     * milliseconds. A socket under a stream that is looked at between two commits must not take it by its word: each
-     * look would cost each commit that millisecond.
+     * The read timeout, in milliseconds, with which PgJDBC probes for pending data
+     * ({@code PGStream.hasMessagePending}). A socket must answer such a probe without waiting. A WAL stream is probed
+     * between two commits, so the wait would add a millisecond to each commit.
      */
     public static final int PROBE_MILLIS = 1;
 
-    /** The answer to such a look if there is nothing; without a stack trace, which would cost more than the look. */
+    /** The answer to a probe that finds no data. It has no stack trace, which would cost more than the probe. */
     public static final class NothingReceivedException extends SocketTimeoutException {
 
         private static final long serialVersionUID = 1L;
 
-        @SuppressWarnings("StaticAssignmentOfThrowable") // it says nothing about where it was thrown
+        @SuppressWarnings("StaticAssignmentOfThrowable") // It has no stack trace.
         public static final NothingReceivedException INSTANCE = new NothingReceivedException();
 
         private NothingReceivedException() {
@@ -48,7 +48,7 @@ public final class UnixSocket extends Socket {
         }
 
         @Override
-        @SuppressWarnings("NonSynchronizedOverridesSynchronized") // nothing is written
+        @SuppressWarnings("NonSynchronizedOverridesSynchronized") // The method changes no state.
         public Throwable fillInStackTrace() {
             return this;
         }
@@ -56,22 +56,31 @@ public final class UnixSocket extends Socket {
 
     private static final int BUFFER = 8192;
 
-    /** In bytes. Linux and PostgreSQL allow 107, but the JDK refuses a path of that length. */
+    /**
+     * The longest path of a socket, in bytes. Linux and PostgreSQL allow 107, but the JDK refuses a path of that
+     * length.
+     */
     private static final int PATH_LIMIT = 106;
 
-    /** For a caller that names no limit. */
+    /** The time limit of a connect whose caller gives none. */
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(30);
 
     private final Path path;
     private final SocketChannel channel;
 
-    /** One for both directions: each takes two descriptors, and each process that this JVM starts has to close them all. */
+    /**
+     * Both directions share one selector. A selector takes two file descriptors, and each process that this JVM starts
+     * has to close them all.
+     */
     private final Selector selector;
 
     private final ByteBuffer ahead = ByteBuffer.allocate(BUFFER).flip();
     private volatile int timeoutMillis;
 
-    /** The last read timeout but {@link #PROBE_MILLIS}. A server that reads nothing is as silent as one that sends nothing. */
+    /**
+     * The last read timeout other than {@link #PROBE_MILLIS}. It also limits writes, because a server that reads
+     * nothing is as unresponsive as one that sends nothing.
+     */
     private volatile int writeLimitMillis;
 
     /** @param path of the server's socket, which {@link #connect} connects to whatever address it is given */
@@ -81,7 +90,7 @@ public final class UnixSocket extends Socket {
         this.selector = Selector.open();
     }
 
-    /** Whether a socket can have this name at all. */
+    /** Returns whether the path is short enough for a socket. */
     public static boolean fits(Path path) {
         return path.toString().getBytes(StandardCharsets.UTF_8).length <= PATH_LIMIT;
     }

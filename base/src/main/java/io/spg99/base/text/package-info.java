@@ -1,4 +1,4 @@
-/** Reads, quotes, compares and prints text. */
+/** This package decodes, quotes and hashes text, prints sizes, and suggests corrections of mistyped words. */
 @NullMarked
 package io.spg99.base.text;
 

@@ -49,7 +49,10 @@ public final class Blocking {
         }
     }
 
-    /** Waits for an end that the caller can do without, and returns why it has not come. An interrupt ends the wait. */
+    /**
+     * Waits for a stage whose completion is optional, and returns the exception if it fails or times out. An interrupt
+     * ends the wait.
+     */
     public static Optional<Exception> awaitEnd(CompletionStage<?> end, Duration limit) {
         try {
             end.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Puts work off until nobody has asked for it for a while. For stocks that make a start quicker and that it can do without: to fill them up
- * while hundreds start would only take the machine from those. For any thread.
+ * Postpones work until it has not been requested for a while. It is used to refill stocks that speed up a start but
+ * that no start needs. Refilling them while hundreds of databases start would only slow those down. Thread-safe.
  */
 public final class Lull {
 
@@ -21,7 +21,10 @@ public final class Lull {
         this.length = length;
     }
 
-    /** Runs {@code work} after the next lull, instead of what was asked for before; never if the executor is shut down. */
+    /**
+     * Runs {@code work} after the next lull, in place of the work that was requested before. The work never runs if the
+     * executor is shut down.
+     */
     public void then(Runnable work) {
         long mine = asked.incrementAndGet();
         Runnable ifLast = () -> {
@@ -32,7 +35,7 @@ public final class Lull {
         try {
             executor.schedule(ifLast, length.toNanos(), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            // Its owner has ended, and needs no stock.
+            // The executor's owner has ended, and needs no stock.
         }
     }
 }

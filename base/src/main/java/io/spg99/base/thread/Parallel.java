@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Parallel {
 
-    /** Platform threads, because a virtual one keeps its carrier during a call for a file. Idle ones end in a minute. */
+    /**
+     * These are platform threads, because a virtual thread keeps its carrier during file I/O. An idle thread ends after
+     * a minute.
+     */
     private static final ExecutorService THREADS = Executors.newCachedThreadPool(
             Thread.ofPlatform().name("parallel-", 0).daemon().factory());
 

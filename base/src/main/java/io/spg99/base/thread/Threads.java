@@ -3,10 +3,10 @@ package io.spg99.base.thread;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Port: where blocking code runs, what time it is there, and how it waits. */
+/** The port through which blocking code starts threads, reads the time and waits. */
 public interface Threads {
 
-    /** Opens once; whoever waits for it goes on. */
+    /** A latch that opens once, and then releases all waiting threads. */
     interface Gate {
 
         void open();
@@ -17,7 +17,7 @@ public interface Threads {
         boolean await(long millis) throws InterruptedException;
     }
 
-    /** Daemon threads of the JVM. */
+    /** The implementation with daemon threads of the JVM. */
     Threads JVM = new Threads() {
         @Override
         public void start(String name, Runnable body) {
@@ -56,9 +56,9 @@ public interface Threads {
     /** Runs {@code body} on a thread of its own. */
     void start(String name, Runnable body);
 
-    /** A closed gate. */
+    /** Returns a new gate, which is closed. */
     Gate gate();
 
-    /** As {@link System#nanoTime}: good for differences only. */
+    /** Returns a time like that of {@link System#nanoTime}, so only differences have a meaning. */
     long nanoTime();
 }

@@ -1,4 +1,7 @@
-/** Threads, time and waiting of blocking code, as a port, and the timing of work that is repeated or put off. */
+/**
+ * This package runs blocking work on other threads, and times work that is repeated or postponed. The port
+ * {@code Threads} lets a simulation replace threads and time.
+ */
 @NullMarked
 package io.spg99.base.thread;
 

@@ -18,7 +18,7 @@ public record DeletionTime(Instant now, List<Gap> gaps) {
     /** A running platform notes its time at this interval. */
     public static final Duration NOTE_INTERVAL = Duration.ofMinutes(5);
 
-    /** Postpones nothing. It gives the dates as they are stored and shown. */
+    /** This value postpones no deletion, so it gives the dates as they are stored and shown. */
     public static final DeletionTime BY_DATE = of(Instant.EPOCH);
 
     /** The platform runs for at least this long before it trusts a gap. */

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as people type them. */
+/** Reads and prints durations as people type them. */
 public final class Durations {
 
     public static final String RULE = "must be a duration such as 30s, 5m, 1h30m or 2d, or a number of seconds";

@@ -13,7 +13,7 @@ import java.util.SequencedMap;
 public final class FutureStamps {
     private static final int REMEMBERED = 50_000;
 
-    /** The least recently used first. */
+    /** The least recently used entry comes first. */
     private final SequencedMap<Instant, Instant> firstSeen = new LinkedHashMap<>();
 
     /** Returns the stamp itself, unless it is in the future. */

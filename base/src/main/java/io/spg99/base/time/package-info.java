@@ -1,4 +1,7 @@
-/** Reads and prints times and durations as people write them. */
+/**
+ * This package has the cluster's clock, deadlines, and the defences against wrong clocks. It also reads and prints
+ * times and durations as people write them.
+ */
 @NullMarked
 package io.spg99.base.time;
 

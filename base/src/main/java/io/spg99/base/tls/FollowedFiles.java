@@ -23,7 +23,7 @@ public final class FollowedFiles<T> {
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowedFiles.class);
 
-    /** Files that are replaced one after the other do not fit for a moment, which is not worth a warning. */
+    /** Files that are replaced one after the other do not match for a moment, which is not worth a warning. */
     private static final Duration WARN_AFTER = Duration.ofSeconds(5);
 
     @FunctionalInterface

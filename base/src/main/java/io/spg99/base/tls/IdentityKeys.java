@@ -15,10 +15,16 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 
-/** Reads the files of a {@link TlsIdentity}. Netty would load all of Bouncy Castle for it, which no class archive can hold: its jars are signed. */
+/**
+ * Reads the files of a {@link TlsIdentity}. Netty would load all of Bouncy Castle for this, and no class archive can
+ * hold that library because its jars are signed.
+ */
 public final class IdentityKeys {
 
-    /** For key stores that never leave memory. PKCS12 would derive a key from their empty password, in 10,000 rounds each way. */
+    /**
+     * The type of key stores that never leave memory. PKCS12 would derive a key from their empty password, in 10,000
+     * rounds each way.
+     */
     public static final String STORE_TYPE = "JKS";
 
     private IdentityKeys() {}

@@ -93,7 +93,9 @@ public final class LoadedIdentity {
         }
     }
 
-    /** Follows the own pair and the trust separately, so that a damaged key does not delay a revocation. */
+    /**
+     * Reloads the key pair and the trusted certificates separately, so that a damaged key does not delay a revocation.
+     */
     private static final class Follower {
 
         private final FollowedFiles<PrivateKeyEntry> own;

@@ -14,14 +14,14 @@ import javax.net.ssl.SSLSession;
  */
 public record TlsIdentity(Path certificate, Path key, Path keyDer, Path ca) {
 
-    /** Common names, which are PostgreSQL's cert authentication names too. */
+    /** The common names of the certificates. PostgreSQL's {@code cert} authentication uses the same names. */
     public static final String GATEWAY = "spg99-gateway";
 
     public static final String SAFEKEEPER = "spg99-safekeeper";
     public static final String COMPUTE = "spg99-compute";
     public static final String PAGESERVER = "spg99-pageserver";
 
-    /** Of members of the cluster, for the messages between their actors. */
+    /** The common name of the cluster's members, which authenticates the messages between their actors. */
     public static final String MEMBER = "spg99-member";
 
     /** Every internal server certificate carries this DNS name, whatever host it runs on; clients expect it. */

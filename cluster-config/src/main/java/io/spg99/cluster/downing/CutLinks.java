@@ -8,10 +8,11 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * Members that live but do not all reach each other: whom to give up so that those who stay do. It is the vertex cover of the cut links that costs least, found by
- * taking, for each link that is left, first the one end and then the other.
+ * Chooses the members to down when live members do not all reach each other, so that the remaining ones do. The result
+ * is the cheapest vertex cover of the cut links. The search tries both ends of each link that is still uncovered.
  *
- * <p>Every member answers this by itself, so the same links in the same order have to give the same answer; a limit counts steps, not time.
+ * <p>Every member computes this by itself, so the same links in the same order must give the same result. The search is
+ * therefore limited in steps, and not in time.
  *
  * @param <T> a member
  */
@@ -20,12 +21,12 @@ final class CutLinks<T> {
     /**
      * Two members that do not reach each other.
      *
-     * @param kept  stays if nothing else speaks against it
-     * @param given is given up sooner
+     * @param kept the end that stays if the costs are equal
+     * @param given the end that is given up first
      */
     record Link<T>(T kept, T given) {}
 
-    /** Enough for any cut of twenty members; past it, the best answer that was found. */
+    /** This is enough for any cut among twenty members. Beyond it, the search returns the best result so far. */
     private static final int MOST_STEPS = 100_000;
 
     private final List<Link<T>> links;

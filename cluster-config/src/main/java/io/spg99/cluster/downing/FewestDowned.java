@@ -185,7 +185,10 @@ final class FewestDowned extends DowningStrategy {
         return member.equals(self) || seenBy().contains(member.address());
     }
 
-    /** True if one member alone misses others, though more are there who would: it may be too busy to hear them. */
+    /**
+     * Returns true if only one member reports others as unreachable, although other members could report them too. It
+     * may be too busy to receive their heartbeats.
+     */
     boolean isOneAloneInDoubt() {
         long observers = CollectionConverters.asJava(reachability().records()).stream()
                 .map(Reachability.Record::observer)

@@ -12,7 +12,7 @@ import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 import scala.collection.immutable.Set;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Pekko's split brain resolver, which looks at its clock more often: clients wait for what it decides. */
+/** Pekko's split brain resolver with a shorter tick, because clients wait for its decision. */
 final class FrequentResolver extends SplitBrainResolverBase {
 
     private static final FiniteDuration TICK = FiniteDuration.apply(100, "millis");

@@ -45,7 +45,7 @@ public final class PatientDetector implements FailureDetector, FailureDetectorWi
 
         private record Sample(long at, long late) {}
 
-        /** Each is later and smaller than the one before it. */
+        /** Each sample is later and smaller than the one before it. */
         private final Deque<Sample> samples = new ArrayDeque<>();
 
         void add(long now, long late) {
@@ -117,7 +117,7 @@ public final class PatientDetector implements FailureDetector, FailureDetectorWi
     @Override
     public synchronized void heartbeat() {
         long now = nanoTime.getAsLong();
-        // Pekko makes the first heartbeat up if none arrives, so the first gap says nothing.
+        // Pekko invents a first heartbeat if none arrives, so the first gap has no meaning.
         if (++heartbeats > 2) {
             theirs.add(now, now - lastHeartbeat - interval - tolerance);
         }
@@ -144,7 +144,7 @@ public final class PatientDetector implements FailureDetector, FailureDetectorWi
     private long furtherTime() {
         MemberStandings.Standing member = standings.apply(address);
         if (member.down()) {
-            // It cannot return. Pekko removes it only once it is unreachable, and its clients wait for that.
+            // This member cannot return. Pekko removes it only once it is unreachable, and its clients wait for that.
             return 0;
         }
         long allowance = ALLOWANCE.toNanos() << Math.min(member.removals(), MOST_DOUBLINGS);

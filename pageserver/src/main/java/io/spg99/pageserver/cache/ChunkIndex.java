@@ -13,9 +13,9 @@ import java.util.SequencedMap;
 import java.util.SequencedSet;
 
 /**
- * Which chunks the cache has, and which of them leave first. Any thread may call it.
+ * Tracks the chunks in the cache, and chooses those to evict. Any thread may call it.
  *
- * <p>The chunk that was used least recently leaves first. A timeline that has more than its share gives up its own chunks
+ * <p>The least recently used chunk is evicted first. A timeline that has more than its share gives up its own chunks
  * instead, so that one large database cannot evict all others.
  */
 final class ChunkIndex {

@@ -26,10 +26,13 @@ final class ChunkLoader {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChunkLoader.class);
 
-    /** Loads that a reader waits for: 64 MB in all. Beyond them, a reader fetches only its own range. */
+    /**
+     * The limit of the loads that readers wait for, which is 64 MB in all. Beyond them, a reader fetches only its own
+     * range.
+     */
     private static final int URGENT_LOADS = 32;
 
-    /** Loads that no reader waits for: of one timeline, and of all. The timelines take turns. */
+    /** The limits of the background loads, for one timeline and for all. The timelines take turns. */
     private static final int LOADS_OF_A_TIMELINE = 8;
 
     private static final int BACKGROUND_LOADS = 16;

@@ -36,7 +36,7 @@ final class DiskCache {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskCache.class);
 
-    /** A damaged disk would otherwise fill the log. */
+    /** Warnings are at least this far apart, because a damaged disk would otherwise fill the log. */
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     private record Found(CacheChunk chunk, int length, FileTime written) {}

@@ -223,7 +223,7 @@ public final class PageCache extends ForwardingObjectStore {
         return content;
     }
 
-    /** A compute deletes them directly in the bucket, so each wake would leave one here. */
+    /** A compute deletes shutdown states directly in the bucket, so each wake would leave one in the cache. */
     private void removeReplacedShutdownStates(CacheChunk added) {
         String prefix = PageKeys.shutdownStates(added.timeline());
         if (added.key().startsWith(prefix)) {

@@ -37,7 +37,7 @@ import java.util.TreeMap;
  */
 public final class CommitReader {
 
-    /** Timelines whose walk is remembered, so that a Console that polls reads only new WAL. */
+    /** The number of timelines whose walk is remembered, so that a Console that polls reads only new WAL. */
     private static final int REMEMBERED = 32;
 
     private static final Lsn LAST_POSITION = new Lsn(-1);
@@ -45,7 +45,7 @@ public final class CommitReader {
     private final ObjectStore objects;
     private final EarliestCuts cuts;
 
-    /** The least recently used first. Guarded by itself. */
+    /** The least recently used walk comes first. Guarded by itself. */
     private final SequencedMap<TimelineId, Walk> walks = new LinkedHashMap<>();
 
     public CommitReader(ObjectStore objects) {

@@ -25,7 +25,10 @@ final class EarliestCuts {
 
     private static final Logger LOG = LoggerFactory.getLogger(EarliestCuts.class);
 
-    /** Timelines whose last result is remembered. The time moves on, so the next search continues from there. */
+    /**
+     * The number of timelines whose last result is remembered. The time moves on, so the next search continues from
+     * there.
+     */
     private static final int REMEMBERED = 256;
 
     /**
@@ -46,7 +49,7 @@ final class EarliestCuts {
 
     private final ObjectStore objects;
 
-    /** The least recently searched first. Guarded by itself. */
+    /** The least recently searched timeline comes first. Guarded by itself. */
     private final SequencedMap<TimelineId, Found> remembered = new LinkedHashMap<>();
 
     EarliestCuts(ObjectStore objects) {

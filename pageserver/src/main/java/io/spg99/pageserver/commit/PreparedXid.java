@@ -74,7 +74,7 @@ final class PreparedXid {
         } while (field < FIELDS.size() && (xinfo & FIELDS.get(field).flag()) == 0);
     }
 
-    /** {@link TransactionRecords#NO_XID} if the record has none. */
+    /** Returns {@link TransactionRecords#NO_XID} if the record has no xid. */
     int xid() {
         return xid;
     }

@@ -118,7 +118,7 @@ public final class DatabaseInspector {
     }
 
     /**
-     * Tells later seals what has been found. A bucket that refuses writes must not cost the report.
+     * Tells later seals what has been found. A bucket that refuses writes must not prevent the report.
      *
      * @param isFineForBranches is asked for the marked objects that have no damage for this database
      */

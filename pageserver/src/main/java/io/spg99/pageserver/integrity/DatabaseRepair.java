@@ -94,7 +94,7 @@ final class DatabaseRepair {
         return tools.stored().size() > stored || !damagedObjects().equals(before);
     }
 
-    /** One object that cannot be repaired must not keep the others from it. */
+    /** One object that cannot be repaired must not prevent the repair of the others. */
     private String attempt(RepairableDamage.Remedy remedy) throws InterruptedIOException {
         try {
             return remedy.apply(tools);

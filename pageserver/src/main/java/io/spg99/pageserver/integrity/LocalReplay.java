@@ -71,7 +71,7 @@ final class LocalReplay {
         this.redo = postgres.redoOver(view, patches);
     }
 
-    /** The snapshot before may be damaged too. */
+    /** Returns the oldest manifest to hide, because the snapshot before {@code first} may be damaged too. */
     private static String firstHidden(ObjectStore bucket, StoredTimeline timeline, String first) throws IOException {
         Optional<Manifest> before = new SnapshotStore(bucket, timeline.id())
                 .newestUpTo(SnapshotStore.endOf(first).plus(-1));

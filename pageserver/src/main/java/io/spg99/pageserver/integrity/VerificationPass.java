@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /** One pass over the objects of a database. It collects the findings of all checks. Thread-safe. */
 final class VerificationPass {
 
-    /** Requests at once. */
+    /** The most requests that run at once. */
     static final int PARALLEL = 8;
 
     private final ObjectStore bucket;

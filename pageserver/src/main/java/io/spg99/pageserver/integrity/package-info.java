@@ -1,4 +1,4 @@
-/** Verifies the objects that a database needs, and rebuilds the damaged ones. All methods block. */
+/** This package verifies the objects that a database needs, and rebuilds the damaged ones. All methods block. */
 @NullMarked
 package io.spg99.pageserver.integrity;
 

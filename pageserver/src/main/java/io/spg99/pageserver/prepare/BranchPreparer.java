@@ -8,13 +8,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How a node prepares branches.
+ * Holds the rules and the time limit with which a node prepares branches.
  *
  * @param limit for all steps of one branch together
  */
 public record BranchPreparer(OwnerRules rules, Duration limit) {
 
-    /** For a sealer that only restores and recovers. It fails a seal that needs a preparation. */
+    /** The preparer for a sealer that only restores and recovers. It fails a seal that needs a preparation. */
     public static final BranchPreparer NONE = new BranchPreparer(
             (name, image, profile, libraries) -> {
                 throw new IOException("this sealer cannot prepare branches");

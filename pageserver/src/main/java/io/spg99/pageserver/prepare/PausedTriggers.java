@@ -61,7 +61,7 @@ record PausedTriggers(PrivateDatabase database, List<String> resumeEventTriggers
     private static final String LOGIN_TRIGGERS =
             "SELECT evtname FROM pg_event_trigger WHERE evtevent = 'login' AND evtenabled <> 'D'";
 
-    /** It takes effect in the sessions that begin afterwards. */
+    /** Pauses the triggers for the sessions that begin afterwards. */
     static PausedTriggers pause(PrivateDatabase database) throws SQLException {
         database.execute(WITH_CAST.formatted(PAUSE));
         return new PausedTriggers(database, database.column(PAUSE_EVENT_TRIGGERS));

@@ -9,7 +9,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** The SQL of a preparation. Each step ends with a {@link OldValueCleanup}, so the next one sees nothing that it has removed. */
+/**
+ * The SQL of a preparation. Each step ends with an {@link OldValueCleanup}, so the next one sees nothing that it has
+ * removed.
+ */
 record PreparationSteps(PrivateDatabase database, String owner) {
 
     /** A policy would make the script skip rows silently. With this setting, the statement fails instead. */

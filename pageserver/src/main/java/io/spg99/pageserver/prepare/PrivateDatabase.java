@@ -16,7 +16,7 @@ import java.util.List;
  */
 final class PrivateDatabase implements AutoCloseable {
 
-    /** It exists only during {@link #maintain}. Tenants cannot create a role with this prefix. */
+    /** This role exists only during {@link #maintain}. Tenants cannot create a role with this prefix. */
     static final String MAINTAINER = "spg99_maintainer";
 
     /** A session drops its temporary tables and reports its counts of changed rows before it leaves this list. */

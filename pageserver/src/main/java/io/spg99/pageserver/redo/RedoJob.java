@@ -7,14 +7,14 @@ import io.spg99.storage.safekeeper.WalSource;
 import java.util.List;
 
 /**
- * What is to become a snapshot.
+ * The WAL of which a snapshot is to be made.
  *
- * @param image   key of the timeline's base image
+ * @param image key of the timeline's base image
  * @param history lineage up to {@code end}
- * @param end     two Safekeepers have the WAL up to here
- * @param sources Safekeepers that serve it
+ * @param end two Safekeepers have the WAL up to here
+ * @param sources Safekeepers that serve the WAL
  * @param mayWait nobody waits for the snapshot, so it leaves processors to the commits
- * @param ended   the generation has ended, so no further snapshot follows soon
+ * @param ended the generation has ended, so no further snapshot follows soon
  */
 public record RedoJob(
         TimelineBase base,

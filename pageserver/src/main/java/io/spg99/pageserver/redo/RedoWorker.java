@@ -61,13 +61,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the next snapshot of a timeline. PostgreSQL is the only one that interprets WAL: it is started as a standby over
- * the snapshot before, with the WAL up to the newest checkpoint record, told to shut down after that record, and writes at
- * its end everything that it has changed, since a checkpoint record is what it may begin from again. What then differs from
- * the snapshot before is the new layer.
+ * Makes the next snapshot of a timeline. Only PostgreSQL interprets the WAL. It starts as a standby over the previous
+ * snapshot, with the WAL up to the newest checkpoint record, and shuts down after that record. A checkpoint record is a
+ * possible restart point, so PostgreSQL then writes everything that it has changed. The blocks that differ from the
+ * previous snapshot become the new layer.
  *
- * <p>All methods block. Several may run at once, for different timelines. Interrupted or killed at any moment, nothing has
- * happened but that layers without a manifest may be left.
+ * <p>All methods block. Several may run at once, for different timelines. An interrupt or a kill at any moment leaves
+ * at most some layers without a manifest.
  */
 public final class RedoWorker implements SnapshotMaker {
 
@@ -89,19 +89,19 @@ public final class RedoWorker implements SnapshotMaker {
     private final IndexCache indexes = new IndexCache();
     private final StoredBytes storedBytes = new StoredBytes();
 
-    /** Of timelines whose last run did not end in time: for the next one. */
+    /** The longer time limit for the next run of each timeline whose last run has timed out. */
     private final Map<TimelineId, Duration> deadlines = new ConcurrentHashMap<>();
 
     /** Holds the agents that fetch the blocks of the running servers. */
     private final Map<TimelineId, ReadThrough> fetching = new ConcurrentHashMap<>();
 
     /**
-     * Makes the directory ready, in which redo workers run; nobody else may use it. Blocks.
+     * Prepares the directory in which redo workers run. Nothing else may use it. Blocks.
      *
-     * @param directory made if missing; the PostgreSQL user must be able to reach it. What an earlier run of the program left
-     *                  there is removed
-     * @param identity  for Safekeepers, which let it read what two of them have
-     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice
+     * @param directory made if missing; the PostgreSQL user must be able to reach it. What an earlier run of the
+     *     program left there is removed
+     * @param identity the certificate for the Safekeepers, which let it read up to the quorum position
+     * @param uploader the one that the node also uses between snapshots, so that no segment is uploaded twice
      */
     public static RedoWorker open(
             PostgresBinaries binaries,
@@ -380,7 +380,7 @@ public final class RedoWorker implements SnapshotMaker {
         return new WalArchive(objects, job.base().timeline(), job.base().segmentSize());
     }
 
-    /** Brings the WAL from where redo begins, and looks for checkpoints and commits in what is new of it. */
+    /** Fetches the WAL from the redo point on, and looks for checkpoints and commits in its new part. */
     private CommitCollector fetch(RedoJob job, Manifest before, Path pgWal) throws IOException {
         TimelineBase base = job.base();
         CommitSummary summary = new CommitSummaries(objects, base.timeline()).of(before);

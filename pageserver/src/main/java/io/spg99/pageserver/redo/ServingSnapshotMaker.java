@@ -10,7 +10,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes snapshots for computes that read them from afar: adds start objects, and keeps the cache in step. */
+/**
+ * Makes snapshots for computes that read them through the page service. It adds start objects, and keeps the cache up
+ * to date.
+ */
 public final class ServingSnapshotMaker implements SnapshotMaker {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServingSnapshotMaker.class);

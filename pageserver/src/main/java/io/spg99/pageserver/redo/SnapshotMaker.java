@@ -6,16 +6,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Port: what a Pageserver's actors have done for them. All methods block; an interrupt ends them soon. */
+/** The port through which a Pageserver's actors make snapshots. All methods block, and an interrupt ends them soon. */
 public interface SnapshotMaker {
 
     /**
-     * What there is of a timeline.
+     * The stored state of a timeline after a run.
      *
-     * @param newest      may be an older one if no checkpoint followed it; empty if there is none at all
+     * @param newest may be an older one if no checkpoint followed it; empty if there is none at all
      * @param storedBytes what object storage holds of the timeline, archived WAL included
-     * @param liveBytes   the part of that which the newest snapshot's layers take
-     * @param cost        of the snapshot that was made, unless it has very little WAL
+     * @param liveBytes the part of that which the newest snapshot's layers take
+     * @param cost of the snapshot that was made, unless it has very little WAL
      */
     record Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes, Optional<SnapshotCost> cost) {}
 
@@ -25,7 +25,7 @@ public interface SnapshotMaker {
     /**
      * Thins the snapshots and deletes the layers that nothing needs, as far as that is safe for any window.
      *
-     * @return whether there is more of it, which is not old enough yet, or is being read
+     * @return whether more can be deleted later, because it is not old enough yet or is being read
      */
     boolean collect(TimelineId timeline) throws IOException;
 

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class StoredBytes {
 
-    /** A sum outlasts one thinning for each so many layers and manifests, so a costly listing is rare. */
+    /** A sum stays valid for one more thinning per this many layers and manifests, so a costly listing is rare. */
     private static final int OBJECTS_PER_THINNING = 200;
 
     /** With the default grace period, a sum is corrected every six hours. */

@@ -34,7 +34,10 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class WalUploader {
 
-    /** Of all timelines together. It limits the memory and the CPU that a bulk load takes. Tails do not wait for it. */
+    /**
+     * The most segments that all timelines upload at once. This limits the memory and the CPU that a bulk load takes.
+     * Tails do not wait for it.
+     */
     private static final int SEGMENTS_AT_ONCE = 8;
 
     /** A timeline that is dropped from memory costs a listing at its next call. */
@@ -49,7 +52,7 @@ public final class WalUploader {
     private final Counter failures;
     private final Timer calls;
 
-    /** The least recently used one first. Guarded by this. */
+    /** The least recently used timeline comes first. Guarded by this. */
     private final SequencedMap<TimelineId, Timeline> timelines = new LinkedHashMap<>(16, 0.75f, true);
 
     public WalUploader(ObjectStore objects, TlsIdentity identity, MeterRegistry meters, LineageChunking chunking) {

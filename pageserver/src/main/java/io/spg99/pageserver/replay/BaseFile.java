@@ -22,7 +22,7 @@ final class BaseFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(BaseFile.class);
 
-    /** A base with this checksum by chance is only fetched again. */
+    /** Marks an unknown base. A base that has this checksum by chance is merely fetched again. */
     private static final int UNKNOWN = 0;
 
     private final Path path;

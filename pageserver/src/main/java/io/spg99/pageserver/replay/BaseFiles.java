@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Port: the base images that timelines begin with. All methods block. */
+/** The port for the base images that timelines begin with. All methods block. */
 public interface BaseFiles {
 
     /**
@@ -18,7 +18,7 @@ public interface BaseFiles {
      */
     void materialize(String image, TimelineBase base, Path pgdata) throws IOException;
 
-    /** Takes back what {@link #materialize} made: afterwards {@code pgdata} does not exist. */
+    /** Undoes {@link #materialize}, so that {@code pgdata} no longer exists. */
     void discard(String image, Path pgdata) throws IOException;
 
     /** Like {@link #discard}, for a caller that somebody waits for. The files may be deleted in the background. */
@@ -31,7 +31,7 @@ public interface BaseFiles {
         FileTree.delete(directory);
     }
 
-    /** The image's files, not to be changed. */
+    /** Returns the directory of the image's files, which must not be changed. */
     Path files(String image) throws IOException;
 
     /**

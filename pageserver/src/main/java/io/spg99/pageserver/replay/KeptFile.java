@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  */
 final class KeptFile {
 
-    /** A block with this checksum by chance is only fetched again. */
+    /** Marks an unknown block. A block that has this checksum by chance is merely fetched again. */
     private static final int UNKNOWN = 0;
 
     /** One read takes up to this many consecutive blocks. */

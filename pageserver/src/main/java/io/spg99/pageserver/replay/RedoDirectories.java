@@ -10,7 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/** Where redo workers run. A timeline has one at a time, and only its {@link KeptDirectories kept files} outlast it. */
+/**
+ * The directories in which redo workers run. A timeline has one run at a time, and only its
+ * {@link KeptDirectories kept files} outlast it.
+ */
 public record RedoDirectories(Path root) {
 
     /** Removes what an earlier run of the program left in {@code root}: processes and files. Blocks. */
@@ -35,7 +38,7 @@ public record RedoDirectories(Path root) {
         return root.resolve(timeline.value());
     }
 
-    /** Where its WAL is put as long as it is not certain that there will be a run. */
+    /** Returns the directory that holds the timeline's WAL until it is certain that a replay will run. */
     public Path wal(TimelineId timeline) {
         return root.resolve(timeline.value() + ".wal");
     }
@@ -55,7 +58,9 @@ public record RedoDirectories(Path root) {
         return root.resolve(timeline.value() + ".layer");
     }
 
-    /** Makes a directory for presence map and socket; in /tmp if the path is too long for a socket's name. */
+    /**
+     * Makes a directory for the presence map and the socket. It is in /tmp if the usual path is too long for a socket.
+     */
     Path makeShared(TimelineId timeline, OsUser user) throws IOException {
         return makeForSocket(root.resolve(timeline.value() + ".through"), "socket", user);
     }

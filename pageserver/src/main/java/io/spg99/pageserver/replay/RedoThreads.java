@@ -7,7 +7,7 @@ public final class RedoThreads {
 
     private RedoThreads() {}
 
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
+    @SuppressWarnings("ThreadPriorityCheck") // Correctness does not depend on it.
     public static ThreadFactory named(String name) {
         return Thread.ofPlatform()
                 .daemon()

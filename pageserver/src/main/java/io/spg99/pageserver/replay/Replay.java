@@ -338,8 +338,8 @@ public final class Replay implements AutoCloseable {
     }
 
     /**
-     * If a later generation begins in the target's segment, that has the later one's name. PostgreSQL looks for it
-     * under the name that it has in the target's lineage, where it reads prepared transactions.
+     * If a later generation begins in the target's last segment, that file has the later generation's name. When
+     * PostgreSQL reads prepared transactions, it looks for the file under its name in the target's lineage.
      */
     private static void renameLast(Path pgWal, WalHistory whole, WalHistory lineage, int segmentSize, Lsn end)
             throws IOException {

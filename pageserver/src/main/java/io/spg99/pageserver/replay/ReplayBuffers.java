@@ -8,13 +8,15 @@ package io.spg99.pageserver.replay;
  */
 public final class ReplayBuffers {
 
-    /** Redo workers, seals and repairs share it. */
+    /** Redo workers, seals and repairs share this instance. */
     static final ReplayBuffers OF_NODE = new ReplayBuffers();
 
     static final int LEAST_MB = 8;
     static final int LARGE_MB = 256;
 
-    /** What all replays may have beyond the least: enough for a long one and three of the usual size. */
+    /**
+     * The memory that all replays share beyond their minimum. It is enough for a long one and three of the usual size.
+     */
     static final int SHARED_MB = 416;
 
     /** Less WAL rarely changes a block twice after it has left the usual buffers. */

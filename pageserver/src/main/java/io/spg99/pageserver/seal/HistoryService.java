@@ -86,7 +86,7 @@ public final class HistoryService {
     /** One thread, so that the limit on the rate holds for the node. */
     private final FairPool scrubber = threads("scrub", 1);
 
-    /** By a key that a repeated request has too. A worker's thread removes its entry. */
+    /** The running work, by a key that a repeated request has too. A worker's thread removes its entry. */
     private final Map<String, CompletableFuture<HistoryAnswer>> running = new ConcurrentHashMap<>();
 
     /** For the keys of verifications and repairs, the {@link System#nanoTime} of the last request. */
@@ -126,7 +126,7 @@ public final class HistoryService {
         return Thread.ofPlatform().daemon().name(name).factory();
     }
 
-    /** For a command that names no tenant. */
+    /** Returns the requester for a command that names no tenant. */
     private static Requester requesterOf(TimelineBase base) {
         return Requester.of(base.timeline().value());
     }

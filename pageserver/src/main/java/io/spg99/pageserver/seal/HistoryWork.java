@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Port: the work that the {@link HistoryService} has done on its threads. All methods block; an interrupt ends them soon. */
+/**
+ * The port through which the {@link HistoryService} does its work, on its own threads. All methods block, and an
+ * interrupt ends them soon.
+ */
 public interface HistoryWork {
 
     /** See {@code WalUploader.archive}. */

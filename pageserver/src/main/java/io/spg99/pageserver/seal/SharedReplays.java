@@ -41,12 +41,12 @@ public final class SharedReplays {
     /** Scheduled restore points leave half of the servers to the branches that arrive while they replay. */
     static final int MOST_SCHEDULED = SERVERS_OF_A_KIND / 2;
 
-    /** Those of branches, of moves and of trials. */
+    /** The most servers of branches, moves and trials together. */
     public static final int MOST_SERVERS = 3 * SERVERS_OF_A_KIND;
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedReplays.class);
 
-    /** Each keeps a manifest, its logins and up to 1 MB of layers in memory. */
+    /** The most moments that are remembered. Each keeps a manifest, its logins and up to 1 MB of layers in memory. */
     private static final int MOST_MOMENTS = 8;
 
     /**
@@ -83,7 +83,7 @@ public final class SharedReplays {
     /** Trials and rehearsals take as long, and must not delay a move, whose database is closed. */
     private final FairPermits trials = new FairPermits(SERVERS_OF_A_KIND);
 
-    /** The least recently used one first. Guarded by this. */
+    /** The least recently used moment comes first. Guarded by this. */
     private final SequencedMap<Key, Moment> moments = new LinkedHashMap<>(16, 0.75f, true);
 
     SharedReplays(ObjectStore objects) {
@@ -132,7 +132,7 @@ public final class SharedReplays {
                 && (request.trial().isPresent() || request.contents().isBranch());
     }
 
-    /** Comparing whole requests keeps out every further option that makes a result differ. */
+    /** Compares whole requests, so that any further option that changes the result rules out sharing. */
     private static boolean isPlainBranch(SealRequest request) {
         SealRequest plain = new SealRequest(
                 request.timeline(),
@@ -163,7 +163,7 @@ public final class SharedReplays {
         return moment;
     }
 
-    /** One seal's way to its result. For one thread. */
+    /** One seal's attempt to get its result, by a replay or by a copy. For one thread. */
     private final class Attempt {
 
         private final Moment moment;

@@ -19,7 +19,7 @@ final class PageSession {
 
     private static final Logger LOG = LoggerFactory.getLogger(PageSession.class);
 
-    /** For the handshake, and for a request from its first byte to the last byte of the answer. */
+    /** The time limit for the handshake, and for a request from its first byte to the last byte of the answer. */
     private static final Duration STEP_LIMIT = Duration.ofSeconds(10);
 
     private static final Duration IDLE_LIMIT = Duration.ofMinutes(1);

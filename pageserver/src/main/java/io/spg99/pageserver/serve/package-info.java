@@ -1,4 +1,4 @@
-/** The page service, through which computes read the Pageserver's cache. */
+/** This package is the page service, through which computes read the Pageserver's cache. */
 @NullMarked
 package io.spg99.pageserver.serve;
 

@@ -4,17 +4,21 @@ import io.spg99.postgres.confinement.Confinement;
 import java.time.Duration;
 
 /**
- * @param workers          redo workers at the same time on this node for long replays, and as many for short ones
- * @param sharedBuffersMb  of each of them
- * @param redoDeadline     for one run; then it is killed, and tried again with twice that
- * @param cacheLimit       bytes of the snapshot before that one run may have on its disk before it gives back what it has not changed
- * @param walForSnapshot   bytes of WAL of a running writer after which a snapshot is worth while
- * @param mostAge          after which a running writer's WAL becomes a snapshot, if a checkpoint lets it, whatever its size
- * @param delay            before work begins: what made it due may be a start, which should not have to share the machine
- * @param bootLimit        what is due waits this long for a generation that starts
- * @param retryAfter       before a timeline's work that failed is tried again
- * @param retention        how long snapshots that are not the newest, and layers that none refers to, are kept
- * @param maxWalForSnapshot the longest gap between two snapshots in bytes of WAL
+ * The settings of a Pageserver.
+ *
+ * @param workers the most redo workers that run long replays on this node at once; as many again run short ones
+ * @param sharedBuffersMb the shared buffers of each replay
+ * @param redoDeadline the time limit of one replay. After it, the replay is killed and retried with twice the time
+ * @param cacheLimit the bytes of the previous snapshot that one replay may have on disk before it evicts unchanged
+ *     blocks
+ * @param walForSnapshot the bytes of a running writer's WAL after which a snapshot is worthwhile
+ * @param mostAge the age after which any amount of a running writer's WAL becomes a snapshot, if it has a checkpoint
+ * @param delay the pause before work begins, because a start may have made it due, and should not have to share the
+ *     machine
+ * @param bootLimit how long due work waits for a generation that is starting
+ * @param retryAfter the pause before a timeline's failed work is retried
+ * @param retention how long older snapshots, and layers that no snapshot refers to, are kept
+ * @param maxWalForSnapshot the longest gap between two snapshots, in bytes of WAL
  */
 public record PageserverSettings(
         int workers,

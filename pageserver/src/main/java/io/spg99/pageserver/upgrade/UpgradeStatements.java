@@ -69,7 +69,7 @@ public record UpgradeStatements(String build, Duration limit) {
             DELETE FROM pg_shdepend WHERE deptype = 'i' AND classid = 'pg_foreign_data_wrapper'::regclass AND refobjid NOT IN (
                 SELECT grantee FROM pg_init_privs, aclexplode(initprivs) WHERE classoid = classid AND objoid = objid)""";
 
-    /** The library spg99_upgrade has hidden them. */
+    /** The library spg99_upgrade has hidden these constraints. */
     private static final String SHOW_DOMAIN_CHECKS = "UPDATE pg_constraint SET contype = 'c' WHERE contype = 'h'";
 
     /**
@@ -88,7 +88,7 @@ public record UpgradeStatements(String build, Duration limit) {
             WHERE oid >= 16384 AND relkind IN ('r', 'm', 'p') AND oid NOT IN (TABLE remote)
               AND (extended OR NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid) AND (has_rows OR relhassubclass))""";
 
-    /** What the old version has told. */
+    /** What {@link #prepare} has found on the old version. */
     public record Prepared(UpgradeFiles.Relations relations, BuildEffects effects) {}
 
     private record Update(String extension, String sql) {}

@@ -28,7 +28,7 @@ public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
     private static final String PROGRAM = "spg99_confine";
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(30);
 
-    /** By the directory that was probed. */
+    /** Caches the ABI for each directory that was probed. */
     private static final Map<Path, Integer> ABIS = new ConcurrentHashMap<>();
 
     public Confinement {

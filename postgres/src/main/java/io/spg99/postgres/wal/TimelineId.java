@@ -7,8 +7,8 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Name of the durable history of one database: 32 lower-case hexadecimal digits, safe as a file name, an object key and
- * a PostgreSQL user name. Not PostgreSQL's timeline ID, which is a generation's number.
+ * The ID of one database's durable history. It has 32 lower-case hexadecimal digits, so it is safe as a file name, an
+ * object key and a PostgreSQL user name. It is not PostgreSQL's timeline ID, which is a generation's number.
  *
  * <p>The ID also records the timeline's Safekeeper group. So the group is fixed before the first WAL, and every part
  * that knows the timeline knows its group. The ID ends with a mark and the group's number, except in the first group.
@@ -42,7 +42,7 @@ public record TimelineId(@JsonValue String value) {
                 : new TimelineId("%s%s%02x".formatted(value.substring(0, MARK_START), GROUP_MARK, group.number()));
     }
 
-    /** The same 128 bits. */
+    /** Returns the ID's 128 bits as a UUID. */
     public UUID uuid() {
         return new UUID(Long.parseUnsignedLong(value, 0, 16, 16), Long.parseUnsignedLong(value, 16, 32, 16));
     }

@@ -11,8 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lineage of a timeline's WAL: which generation wrote which part. Generations rise, begins do not fall; a term ends
- * where the next begins; the last one is open. Equivalent to PostgreSQL's timeline history file of the last term.
+ * The lineage of a timeline's WAL: which generation wrote which part. From term to term, the generation increases and
+ * the begin never decreases. A term ends where the next one begins, and the last one is open. A lineage is equivalent
+ * to PostgreSQL's timeline history file of its last term.
  *
  * <p>A lineage may be <em>cut</em>: it then lacks its oldest terms, which the WAL archive keeps as long as their WAL.
  */
@@ -130,7 +131,7 @@ public record WalHistory(List<Term> terms) {
         return countWhile(term -> term.generation() < generation);
     }
 
-    /** A binary search, because each commit asks. The condition must hold for the first terms only. */
+    /** Uses a binary search, because each commit calls it. The condition must hold for the first terms only. */
     private int countWhile(Predicate<Term> condition) {
         int low = 0;
         int high = terms.size();
@@ -154,7 +155,7 @@ public record WalHistory(List<Term> terms) {
         return terms.get(begun - 1).generation();
     }
 
-    /** Where the bytes that follow {@code position} stop being of the same generation; {@code end} at the latest. */
+    /** Returns where the generation that wrote the byte at {@code position} ends, but no more than {@code end}. */
     public Lsn termEnd(Lsn position, Lsn end) {
         return endOf(countWhile(term -> !term.begin().isAfter(position)) - 1, end);
     }
@@ -165,9 +166,9 @@ public record WalHistory(List<Term> terms) {
     }
 
     /**
-     * The last position that this WAL, ending at {@code end}, has in common with another one, ending at
-     * {@code otherEnd}; the smaller begin if they share no term. The comparison begins at the later cut, because
-     * a generation has only one lineage before it.
+     * Returns the last position that this WAL, which ends at {@code end}, shares with another one, which ends at
+     * {@code otherEnd}. If they share no term, it returns the smaller begin. The comparison begins at the later cut,
+     * because a generation has only one lineage before it.
      */
     public Lsn commonEnd(Lsn end, WalHistory other, Lsn otherEnd) {
         Lsn common = Lsn.min(begin(), other.begin());

@@ -1,4 +1,7 @@
-/** Positions in, and the lineage of, a timeline's write-ahead log. Pure values: no I/O, no actors. */
+/**
+ * This package has the values that name a timeline, its Safekeeper group, its lineage and positions in its WAL. It has
+ * no I/O and no actors.
+ */
 @NullMarked
 package io.spg99.postgres.wal;
 

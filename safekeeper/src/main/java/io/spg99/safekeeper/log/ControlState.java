@@ -13,20 +13,21 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * Content of a timeline's control file.
+ * The content of a timeline's control file.
  *
- * @param promised         WAL of a generation below this is never taken again
- * @param ownerToken       whom {@code promised} itself is promised to; 0 if that did not say, or nobody was
- * @param history          lineage of the WAL here, which may be cut before the horizon; its last terms may have no byte yet
- * @param checkpoint       a record's end; everything before it was durable when this was written
- * @param checkpointRecord begin of the record that ends at {@code checkpoint}; zero if not known
- * @param limit            nothing at or after this belongs to the WAL, whatever the files hold; {@link #OPEN} while a writer
- *                         may be followed
- * @param headsFilled      written by commit 5a1d9dc, and of no use; kept as it is
- * @param established      generation that this WAL was last made ready for: it holds all that was decided before that one began
- * @param horizon          start of a segment; nothing before it is here any more. What is between it and {@code checkpoint} is whole, unless
- *                         they are equal: then it need not be where a record begins
- * @param restored         begun again after a loss, and what was lost is not known to be there again: no vote
+ * @param promised WAL of a generation below this one is never taken again
+ * @param ownerToken the owner to whom {@code promised} itself is promised; 0 if there is none, or it is not known
+ * @param history the lineage of this WAL, which may be cut before the horizon; its last terms may have no byte yet
+ * @param checkpoint the end of a record; all WAL before it was durable when this file was written
+ * @param checkpointRecord the beginning of the record that ends at {@code checkpoint}; zero if not known
+ * @param limit no byte at or after this position belongs to the WAL, whatever the files hold; {@link #OPEN} while a
+ *     writer may be followed
+ * @param headsFilled an unused field that commit 5a1d9dc wrote; it is kept unchanged
+ * @param established the generation for which this log was last established. The log has all WAL that was chosen before
+ *     that generation began
+ * @param horizon the start of a segment, before which the log has no WAL. The WAL from there to {@code checkpoint} is
+ *     complete. If the two are equal, a record need not begin there
+ * @param restored the log was restored after a loss and may still lack WAL that it had, so it cannot vote
  */
 record ControlState(
         TimelineBase base,
@@ -44,12 +45,12 @@ record ControlState(
     static final Lsn OPEN = new Lsn(-1L);
 
     private static final int MAGIC = 0x53504757; // "SPGW"
-    /** Has the layout of version 4, but a cut lineage. */
+    /** This version has the layout of version 4, but a cut lineage. */
     private static final int VERSION = 5;
 
     private static final int UNCUT = 4;
 
-    /** Of commit 5a1d9dc, which knew no owners. */
+    /** The version of commit 5a1d9dc, which had no owner tokens. */
     private static final int WITHOUT_OWNER = 3;
 
     /** An uncut lineage takes 12 bytes for each start of the database, so this allows five million. */
@@ -57,7 +58,7 @@ record ControlState(
 
     private static final int MOST_FIRST_WAL = 8192;
 
-    /** Nothing but what may be the rest of a record was durable when this was written. */
+    /** Returns true if no complete record after the horizon was known to be durable when this state was written. */
     boolean isAtHorizon() {
         return checkpoint.equals(horizon);
     }
@@ -84,7 +85,7 @@ record ControlState(
         return with(next -> next.limit = end);
     }
 
-    /** The WAL ends at {@code end} and {@code generation} goes on from there. */
+    /** Returns a state whose WAL ends at {@code end}, where {@code generation} begins. */
     ControlState withTerm(int generation, Lsn end) {
         return with(next -> {
             next.history = history.upTo(end).append(generation, end);

@@ -33,12 +33,12 @@ public final class FileWalDisk implements WalDisk {
 
     private static final String CONTROL = "control";
 
-    /** Ends the name of a file that is about to replace a segment's. */
+    /** The suffix of a shrunken file that is about to replace a segment's file. */
     private static final String SMALLER = ".smaller";
 
     private static final int BLOCK = 4096;
 
-    /** WAL is written to the last segment, or its head is filled: more are never needed at once. */
+    /** Two open files are enough: the last segment, and one whose head is being filled. */
     private static final int OPEN_SEGMENTS = 2;
 
     /**
@@ -94,7 +94,7 @@ public final class FileWalDisk implements WalDisk {
                 : new FileWalDisk(directory, ControlState.decode(control).base().segmentSize(), spares);
     }
 
-    /** Removes a timeline; once the control file is gone the rest is rubbish. */
+    /** Removes a timeline. Once the control file is gone, the other files are garbage. */
     public static void delete(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return;
@@ -201,13 +201,13 @@ public final class FileWalDisk implements WalDisk {
         try {
             copy(file, smaller, from, to);
         } catch (IOException e) {
-            // The disk is full, perhaps. Nothing is lost but room.
+            // The disk may be full. The only loss is the space that is not freed.
             LOG.info("cannot shrink a WAL segment: file={} reason={}", file, e.toString());
             Files.deleteIfExists(smaller);
             return;
         }
         Files.move(smaller, file, StandardCopyOption.ATOMIC_MOVE);
-        // What is written to it from now on is in another file than before.
+        // Later writes go to the new file, so its name must be durable.
         DurableFiles.sync(directory);
     }
 
@@ -241,7 +241,7 @@ public final class FileWalDisk implements WalDisk {
         Path file = path(segment);
         if (!Files.exists(file)) {
             namesChanged = true;
-            // What a timeline begins with are some bytes, to which nothing is added.
+            // A timeline's first file gets only the few bytes of its base, and never grows.
             boolean first = !Files.exists(directory.resolve(CONTROL));
             boolean bulk = offset == 0 && recentBytes >= segmentSize && recentBytes >= recentSyncs * BULK_BYTES;
             recentBytes = 0;
@@ -328,7 +328,7 @@ public final class FileWalDisk implements WalDisk {
         return directory.resolve(WalSegmentName.of(segment.generation(), segment.number(), segmentSize));
     }
 
-    /** Thousands of timelines sleep on one Safekeeper. */
+    /** Closes the files, because thousands of timelines sleep on one Safekeeper. */
     @Override
     public void rest() throws IOException {
         sync();

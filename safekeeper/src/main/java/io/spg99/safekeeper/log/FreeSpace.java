@@ -14,7 +14,7 @@ public final class FreeSpace {
 
     public enum Level {
         ENOUGH,
-        /** The timelines that hold most take no more, if a snapshot could remove some of their WAL. */
+        /** The timelines that hold the most WAL take no more, if a snapshot could remove some of it. */
         LOW,
         /** No tenant's timeline takes WAL. The rest is kept for the system database and for control files. */
         NONE;
@@ -107,7 +107,7 @@ public final class FreeSpace {
         return known;
     }
 
-    /** Blocks. */
+    /** Measures the free space now. Blocks. */
     public static Level measure(File directory) {
         return Level.of(directory.getUsableSpace(), DiskSize.of(directory));
     }

@@ -8,7 +8,7 @@ import io.spg99.storage.safekeeper.LineageChunking;
 /** Says where a Safekeeper cuts its lineages. */
 public record LineageCuts(LineageChunking chunking, Consent consent) {
 
-    /** Only tests and simulations withhold it, as a Safekeeper of an earlier release does. */
+    /** Allows a cut. Only tests and simulations refuse one, to act like a Safekeeper of an earlier release. */
     @FunctionalInterface
     public interface Consent {
 

@@ -28,10 +28,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class SpareSegments implements Closeable {
 
-    /** A generation needs one when it starts; the others are for its neighbours, and for a writer in a hurry. */
+    /** The number of spares. A starting generation needs one, and the others serve other timelines and fast writers. */
     private static final int KEPT = 4;
 
-    /** With this many left new ones can wait: making them competes with the start that took one. */
+    /**
+     * While this many spares are left, new ones can wait, because making them competes with the start that took one.
+     */
     private static final int ENOUGH = 2;
 
     private static final Duration DELAY = Duration.ofSeconds(1);
@@ -68,7 +70,8 @@ public final class SpareSegments implements Closeable {
     /**
      * Gives a spare segment of that size the name {@code target}, which must not exist.
      *
-     * @param filled the writer has filled the segment before, and will likely want more; one that starts may never write anything
+     * @param filled the writer has filled the previous segment, so it will probably need more. A starting writer may
+     *     never write anything
      * @return false if there is none
      */
     boolean take(int size, Path target, boolean filled) throws IOException {
@@ -99,7 +102,7 @@ public final class SpareSegments implements Closeable {
             Files.move(spare, target, StandardCopyOption.ATOMIC_MOVE);
             return true;
         } catch (IOException e) {
-            // Another timeline was faster; the next spare, or none, will do.
+            // Another timeline has taken this spare. The caller uses the next one, or does without.
             return false;
         }
     }
@@ -129,7 +132,7 @@ public final class SpareSegments implements Closeable {
                 makeOne(size);
             }
         } catch (IOException e) {
-            // Writers make do with sparse files, and say so themselves when the disk is full.
+            // Logs then use sparse files, and report a full disk themselves.
             if (!maker.isShutdown()) {
                 LOG.warn("cannot make spare segments in {}: {}", directory, e.toString());
             }

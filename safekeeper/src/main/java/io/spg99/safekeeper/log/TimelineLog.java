@@ -14,28 +14,28 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One timeline's WAL and promise on one Safekeeper: the place where rules W1, W2 and W3 are kept. Knows no actors, no
- * sockets and no clock, so that it can run in a simulation over any {@link WalDisk}.
+ * One timeline's WAL and promise on one Safekeeper. This class enforces the rules W1, W2 and W3. It uses no actors,
+ * sockets or clock, so that it can run in a simulation over any {@link WalDisk}.
  *
- * <p>All methods that change something hold this object's lock, also during the sync: a promise given while WAL is being
- * appended waits until that is over, and whoever appends for a lower generation afterwards is refused. {@link #view} and
- * {@link #read} take no lock.
+ * <p>Every method that changes the log holds this object's lock, also during a sync. So a promise waits for a running
+ * append, and a later append for a lower generation is refused. {@link #view} and {@link #read} take no lock.
  *
- * <p>What is durable is told by two things: the control file, replaced atomically, and the WAL itself, which proves by its
- * checksums where it ends. After a restart the WAL from the last checkpoint on is walked; what is found whole is written
- * and synced once more before it is believed, since the process may have died, or a sync have failed, with it in the page
- * cache only.
+ * <p>Two things say what is durable: the control file, which is replaced atomically, and the WAL itself, whose
+ * checksums show where it ends. After a restart, the log scans the WAL from the control file's checkpoint on. It writes
+ * and syncs the complete records again before it trusts them, because after a crash or a failed sync they may be only
+ * in the page cache.
  */
 public final class TimelineLog implements Closeable {
 
     /**
      * The state of the log at one moment, which any thread may read.
      *
-     * @param established generation that this WAL was last made ready for
-     * @param history     lineage up to {@code flushed}, without empty terms
-     * @param flushed     end of the last record of which every byte is durable; the horizon itself while a log is begun there
-     * @param horizon     nothing before it is here
-     * @param votes       false after {@link #restore}, until everything that could be missing is there
+     * @param established the generation for which this log was last established
+     * @param history the lineage up to {@code flushed}, without empty terms
+     * @param flushed the end of the last record of which every byte is durable; the horizon itself for a log that has
+     *     just begun there
+     * @param horizon the log has no WAL before it
+     * @param votes false after {@link #restore}, until the log has all WAL that it may have lost
      */
     public record View(int promised, int established, WalHistory history, Lsn flushed, Lsn horizon, boolean votes) {
 
@@ -48,10 +48,10 @@ public final class TimelineLog implements Closeable {
     public record AtRest(TimelineBase base, int promised, boolean votes) {}
 
     /**
-     * Whether there is room for more WAL.
+     * The positions that decide whether there is room for more WAL.
      *
-     * @param reserved  up to here WAL is taken whatever there is: a generation must be able to start
-     * @param removable where the horizon would be, at the least, after a snapshot of what is here; zero if that is not known
+     * @param reserved WAL up to here is always taken, so that a generation can start
+     * @param removable the earliest position of the horizon after a snapshot of this WAL; zero if that is not known
      */
     private record Room(Lsn horizon, Lsn flushed, Lsn reserved, Lsn removable) {
 
@@ -60,7 +60,10 @@ public final class TimelineLog implements Closeable {
         }
     }
 
-    /** Segments that each generation may fill: with its first checkpoint and what is configured before it is ready. */
+    /**
+     * The segments that each generation may always fill, for its first checkpoint and its configuration before it is
+     * ready.
+     */
     private static final int RESERVED_SEGMENTS = 2;
 
     private static final int SCAN_CHUNK = 128 * 1024;
@@ -91,7 +94,7 @@ public final class TimelineLog implements Closeable {
     /** The files of generations up to this one take no more room than their WAL, as far as is known. In memory only. */
     private int tidied;
 
-    /** Position from which a log begun again after a loss has a vote; null while that is not known. In memory only. */
+    /** A restored log can vote once it reaches this position. It is null while that is not known, and is not stored. */
     private @Nullable Lsn votesFrom;
 
     /** This says why the log cannot be used any more. It is null as long as the log works. */
@@ -119,8 +122,8 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Begins a timeline again whose disk was lost. It has promised {@code generation} to that owner and has no say until
-     * {@link #voteFrom} is satisfied.
+     * Creates a timeline again after its disk was lost. The log has promised {@code generation} to that owner, and
+     * cannot vote until {@link #voteFrom} is satisfied.
      */
     public static TimelineLog restore(WalDisk disk, TimelineBase base, int generation, long ownerToken)
             throws IOException {
@@ -128,8 +131,8 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * A log that was created, and never established, turns out to stand where one was lost: a Create came late. From now on
-     * it is as if it had been restored.
+     * Treats this log as a restored one from now on. It was created and never established, but it replaces a lost log,
+     * because a Create arrived late.
      */
     public synchronized void disown() throws IOException {
         checkUsable();
@@ -169,7 +172,7 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Opens what is on a disk; null if there is no timeline.
+     * Opens the log on a disk, or returns null if the disk has no timeline.
      *
      * @throws LogFailedException if the control file is damaged
      */
@@ -187,7 +190,8 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * What is known of a timeline without opening it; empty if there is none, or the end of its WAL has to be found first.
+     * Returns a timeline's state without opening it. The result is empty if there is no timeline, or if only a scan can
+     * find the end of its WAL.
      *
      * @throws LogFailedException if the control file is damaged
      */
@@ -198,7 +202,10 @@ public final class TimelineLog implements Closeable {
                 .map(control -> new AtRest(control.base(), control.promised(), !control.restored()));
     }
 
-    /** What follows a horizon may be the rest of a record, of which a scan could not tell whether it is whole. */
+    /**
+     * Returns true if the log can be opened without a scan. That includes a log at its horizon, whose WAL may begin
+     * within a record that a scan could not check.
+     */
     private static boolean isWhole(ControlState control) {
         return control.limit().equals(control.checkpoint()) || control.isAtHorizon();
     }
@@ -314,8 +321,8 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Checkpoints are made one after the other: redo from the last one begins after the record of the one before it. So a
-     * snapshot that ends with the last one needs nothing from before that record's segment.
+     * Checkpoints never overlap, so redo from the last one begins after the record of the previous one. A snapshot that
+     * ends with the last one therefore needs no WAL from before that record's segment.
      */
     private Room currentRoom() {
         int segmentSize = control.base().segmentSize();
@@ -337,13 +344,14 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Promises never to take WAL from a generation below {@code generation} again, and that one to {@code ownerToken} alone. On
-     * return the promise is durable, and so is every byte before the position in the answer (W1).
+     * Promises never again to take WAL from a generation below {@code generation}, and promises that generation to
+     * {@code ownerToken} alone. On return the promise is durable, and so is every byte before the position in the
+     * result (W1).
      *
-     * @param won no other owner can have the promise of two Safekeepers for {@code generation} any more: one that was promised it here
-     *            loses it
-     * @throws SupersededException if a higher generation holds the promise, or another owner does, or this one was established
-     *                             already: the asker needs a higher one
+     * @param won no other owner can get two promises for {@code generation} any more, so another owner that has this
+     *     log's promise loses it
+     * @throws SupersededException if a higher generation or another owner holds the promise, or this generation is
+     *     established already. The asker then needs a higher number
      */
     public synchronized View promise(int generation, long ownerToken, boolean won) throws IOException {
         checkUsable();
@@ -364,17 +372,18 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Makes this log, of which {@code generation} is promised to that owner, ready for {@code history} up to {@code end}: cuts off what is not part of it. What is then missing, from the
-     * answer on, has to be appended, flushed and confirmed by {@link #established}.
+     * Prepares this log for {@code history} up to {@code end}, by truncating the WAL that is not part of that history.
+     * {@code generation} must be promised to that owner. The caller must then append and flush the missing WAL, from
+     * the returned position on, and confirm that with {@link #established}.
      *
-     * <p>That it is ready is durable: should the generation end before it wrote anything, the choice that was made for it
-     * still outweighs what it has left out, wherever that may turn up again.
+     * <p>The established state is durable. So even if the generation ends before it writes anything, its choice
+     * outweighs the WAL that it has discarded, wherever that WAL turns up again.
      *
-     * <p>What is missing from before {@code horizon} is not brought: it is in object storage, below a published snapshot (W3,
-     * W6). The log is begun again there then, be it in the middle of what {@code generation} has written.
+     * <p>Missing WAL before {@code horizon} is not needed, because it is in object storage and covered by a published
+     * snapshot (W3, W6). The log then begins again at the horizon, even in the middle of the WAL of {@code generation}.
      *
-     * @param horizon start of a segment, not after the quorum position
-     * @return position up to which the WAL is there; {@code end} if nothing is missing
+     * @param horizon the start of a segment, not after the quorum position
+     * @return the position up to which the log has the WAL; {@code end} if nothing is missing
      */
     public synchronized Lsn establish(int generation, long ownerToken, WalHistory history, Lsn end, Lsn horizon)
             throws IOException {
@@ -451,8 +460,9 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Removes WAL before {@code horizon}, if this log is established for {@code generation}: it is archived, and a published
-     * snapshot lies beyond it (W6). Who has to be established for the generation later, or lags, begins at the horizon.
+     * Removes the WAL before {@code horizon}, if this log is established for {@code generation}. That WAL is archived
+     * and covered by a published snapshot (W6). A Safekeeper that lags, or is established for the generation later,
+     * begins at the horizon.
      *
      * @return where the WAL begins now
      */
@@ -482,7 +492,7 @@ public final class TimelineLog implements Closeable {
         }
     }
 
-    /** Confirms that what {@link #establish} missed is there now. */
+    /** Confirms that the log now has the WAL that was missing at {@link #establish}. */
     public synchronized void established(int generation, Lsn end) throws IOException {
         checkUsable();
         checkPromise(generation);
@@ -493,9 +503,10 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * The writer of {@code generation} had WAL up to {@code position} after every former connection of this Safekeeper to it
-     * had ended. A log begun again after a loss has a vote once it has all of that: what was acknowledged with the help of
-     * the lost disk is no longer missing. To be established is not enough: commits may have followed.
+     * Sets the position from which a restored log can vote. The writer of {@code generation} had WAL up to
+     * {@code position} after all former connections of this Safekeeper to it had ended. So that WAL includes every
+     * commit that was acknowledged with the help of the lost disk. Being established is not enough, because commits may
+     * have followed.
      */
     public synchronized void voteFrom(int generation, Lsn position) throws IOException {
         checkUsable();
@@ -539,7 +550,7 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Opens the log for WAL of {@code generation}, which it is established for. Repeated for every stream.
+     * Opens the log for WAL of {@code generation}, for which it is established. Call it for every stream.
      *
      * @return where the stream has to begin
      */
@@ -570,9 +581,9 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Takes WAL of, or fetched on behalf of, {@code generation}.
+     * Appends WAL that {@code generation} has written, or that was fetched for it.
      *
-     * @throws SupersededException   if a higher generation was promised meanwhile (W2)
+     * @throws SupersededException if a higher generation was promised meanwhile (W2)
      * @throws MalformedWalException if it is not the WAL that belongs here; {@link #follow} begins anew
      */
     public synchronized void append(int generation, Lsn at, ByteBuffer bytes) throws IOException {

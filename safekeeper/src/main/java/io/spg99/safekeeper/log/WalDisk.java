@@ -6,15 +6,18 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: the disk of one timeline. One thread writes at a time; {@link #read} may run beside it. After an exception from
- * {@link #write}, {@link #sync} or {@link #writeControl} nothing is known of what had not been synced before.
+ * The port for the disk of one timeline. One thread writes at a time, and {@link #read} may run beside it. After an
+ * exception from {@link #write}, {@link #sync} or {@link #writeControl}, the state of all unsynced data is unknown.
  */
 public interface WalDisk extends Closeable {
 
     /** The control file's content as last written; null if there is none. */
     byte @Nullable [] readControl() throws IOException;
 
-    /** Replaces the control file: after a crash the old or the new content is there, whole; durable on return. */
+    /**
+     * Replaces the control file atomically, so a crash leaves the old or the new content. The new content is durable on
+     * return.
+     */
     void writeControl(byte[] content) throws IOException;
 
     /**
@@ -31,15 +34,16 @@ public interface WalDisk extends Closeable {
     void removeBefore(long number) throws IOException;
 
     /**
-     * Gives back what a segment's file takes beyond its bytes from {@code from} to {@code to}, which are durable then. Of the others it
-     * does not matter what they are. If there is no room to do it, or no such file, nothing happens.
+     * Frees the space of a segment's file outside the bytes from {@code from} to {@code to}. Those bytes are durable
+     * afterwards, and the others are undefined. It does nothing if the disk lacks the room for this, or if the file
+     * does not exist.
      */
     void keepOnly(SegmentId segment, int from, int to) throws IOException;
 
     /** Makes everything written so far durable. */
     void sync() throws IOException;
 
-    /** Any thread may call it. */
+    /** Returns how much room the disk has. Any thread may call it. */
     default FreeSpace.Level freeSpace() {
         return FreeSpace.Level.ENOUGH;
     }
@@ -59,6 +63,6 @@ public interface WalDisk extends Closeable {
         return freeSpace() != FreeSpace.Level.ENOUGH;
     }
 
-    /** Nothing is written for a while: files that are kept open for it are closed, until the next write. */
+    /** Closes the open files until the next write, because nothing will be written for a while. */
     default void rest() throws IOException {}
 }

@@ -13,13 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one physical replication slot of a writer, which all its Safekeepers share: it stands at a position that two of them
- * have, so the writer keeps exactly what no two have, whoever lags, dies or reconnects. Made before the first Safekeeper
- * streams ({@link #ensure}), moved on whenever the quorum position has moved on by {@link #STEP_BYTES}. Nobody streams
- * through it: a slot that moves with a stream would stand for one Safekeeper, not for two.
+ * A writer's one physical replication slot, which all its Safekeepers share. It stands at a position that two of them
+ * have, so the writer retains the WAL that lacks a quorum, whichever Safekeeper lags, dies or reconnects. It is created
+ * before the first Safekeeper streams ({@link #ensure}), and advanced whenever the quorum position has grown by
+ * {@link #STEP_BYTES}. No Safekeeper streams through it, because the slot would then track one Safekeeper and not the
+ * quorum.
  *
- * <p>It never moves back, however late one of its movers acts: a slot that falls behind what a checkpoint is just removing
- * would be invalidated. So its position is read while the slot is held, which PostgreSQL lets only one connection do.
+ * <p>The slot must never move back, however late a Safekeeper acts, because PostgreSQL invalidates a slot that falls
+ * behind the WAL that a checkpoint is removing. So a Safekeeper reads the position while it holds the slot, which only
+ * one connection can do at a time.
  *
  * <pre>
  * reader  READ_REPLICATION_SLOT                      there already: done, another Safekeeper was faster
@@ -30,14 +32,14 @@ import org.slf4j.LoggerFactory;
  */
 final class QuorumSlot {
 
-    /** A move costs two connections; what it frees must be worth them. */
+    /** A move costs two connections, so it must free at least this much WAL. */
     static final long STEP_BYTES = 64 << 20;
 
     private static final Duration SILENCE = Duration.ofSeconds(5);
 
     private static final long RETRY_MILLIS = 1000;
 
-    /** Each Safekeeper moves a little later than the one before it: usually only the first has something to do. */
+    /** Each Safekeeper moves the slot this much later than the previous one, so usually only the first has to do it. */
     private static final long TURN_MILLIS = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumSlot.class);
@@ -58,7 +60,9 @@ final class QuorumSlot {
 
     private String lastTrouble = "";
 
-    /** @param stopped its owner has ended, and so shall this */
+    /**
+     * @param stopped returns true once the owner has ended, which ends this object's work too
+     */
     QuorumSlot(
             WalReceiver.Self self,
             ReplicationTarget writer,
@@ -71,7 +75,8 @@ final class QuorumSlot {
                 writer.host(),
                 writer.port(),
                 writer.user(),
-                // Any name but a Safekeeper's own: what is confirmed here must not count as its acknowledgement.
+                // The name must differ from a Safekeeper's own, so that a confirmation here does not count as its
+                // acknowledgement.
                 self.id().seat() + "_slot",
                 writer.identity(),
                 writer.connectTimeout(),

@@ -3,7 +3,7 @@ package io.spg99.safekeeper.receive;
 import io.spg99.base.thread.Delay;
 import java.time.Duration;
 
-/** How long to wait before the next attempt: doubles with each, until something has gone well. */
+/** The pause before the next attempt. It doubles with each attempt, until one succeeds. */
 final class ReceiverBackoff {
 
     static final Duration FIRST = Duration.ofMillis(50);

@@ -37,10 +37,10 @@ public final class WalReceiver {
     /** Receives the receiver's events on its thread, and must not block. */
     public interface Listener {
 
-        /** A stream is up, or no longer. */
+        /** Reports that a stream has begun or ended. */
         void following(WalReceiver receiver, boolean up);
 
-        /** The durable position has moved, or no more is taken, or is taken again. */
+        /** The durable position has moved, or the log has become full, or has room again. */
         void progress(WalReceiver receiver);
 
         /** The writer has removed the next WAL that is needed, and no peer has it. The receiver retries. */
@@ -290,7 +290,7 @@ public final class WalReceiver {
         }
     }
 
-    /** Each store has a name of its own, so that one that has replaced another can hold that one's. */
+    /** Returns a slot name that is unique to the store, so that a replacement can hold the slot of its predecessor. */
     private static String slotOf(SafekeeperId store) {
         return store.value().replace('-', '_');
     }
@@ -308,7 +308,7 @@ public final class WalReceiver {
         }
     }
 
-    // A busy machine is asked to let others run; nothing relies on their having run.
+    // The yield is only a hint to a busy machine, and correctness does not depend on it.
     @SuppressWarnings("ThreadPriorityCheck")
     private void stream(ReplicationConnection connection) throws IOException, InterruptedException {
         long began = threads.nanoTime();
@@ -353,7 +353,9 @@ public final class WalReceiver {
         }
     }
 
-    /** Waits for the rest of a message that has begun to arrive. That wait is the writer's fault. */
+    /**
+     * Waits for the rest of a message that has begun to arrive. That wait does not count as a stall of this Safekeeper.
+     */
     private @Nullable ReplicationMessage poll(ReplicationConnection connection) throws ReplicationException {
         endWork();
         ReplicationMessage message = connection.poll();

@@ -1,4 +1,6 @@
-/** Follows a writer: takes its WAL by physical replication, makes it durable, says so. */
+/**
+ * This package follows a writer. It receives the WAL by physical replication, makes it durable, and acknowledges it.
+ */
 @NullMarked
 package io.spg99.safekeeper.receive;
 

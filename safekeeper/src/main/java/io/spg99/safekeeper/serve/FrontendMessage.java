@@ -2,7 +2,7 @@ package io.spg99.safekeeper.serve;
 
 import java.util.Map;
 
-/** What a client says; only the part of PostgreSQL's protocol 3.0 that replication needs. */
+/** A message from a client. Only the part of PostgreSQL's protocol 3.0 that replication needs is supported. */
 sealed interface FrontendMessage {
 
     record Startup(Map<String, String> parameters) implements FrontendMessage {}
@@ -27,6 +27,6 @@ sealed interface FrontendMessage {
         INSTANCE
     }
 
-    /** A message of a type that has no business here. */
+    /** A message of a type that replication does not use. */
     record Unsupported(char type) implements FrontendMessage {}
 }

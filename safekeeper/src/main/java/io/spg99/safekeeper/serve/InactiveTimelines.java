@@ -19,7 +19,7 @@ public final class InactiveTimelines {
 
     private enum State {
         VOTES,
-        /** Its disk was lost, and what was on it is not known to be there again. */
+        /** The timeline was restored after the loss of its disk, and may still lack WAL. */
         DOES_NOT_VOTE,
         /** An actor has opened it. */
         USED
@@ -30,7 +30,7 @@ public final class InactiveTimelines {
     private final AtomicInteger asleep = new AtomicInteger();
 
     private final Function<TimelineId, Optional<TimelineLog.AtRest>> disks;
-    /** Nobody, until the Safekeeper is there. */
+    /** This does nothing until the Safekeeper has started. */
     private volatile Consumer<TimelineId> opener = timeline -> {};
 
     /** @param disks reads what is known of a timeline at rest; empty if it has to be opened for that */
@@ -39,7 +39,7 @@ public final class InactiveTimelines {
     }
 
     /**
-     * Looks at one that nobody has used yet. Blocks.
+     * Adds a timeline that has not been used since the start. Blocks.
      *
      * @return false if it has to be opened
      */
@@ -75,7 +75,7 @@ public final class InactiveTimelines {
         opener = next;
     }
 
-    /** False if it does not sleep. */
+    /** Asks the Safekeeper to open an inactive timeline. Returns false if the timeline is not inactive. */
     public boolean open(TimelineId timeline) {
         boolean sleeps = contains(timeline);
         if (sleeps) {
@@ -119,7 +119,7 @@ public final class InactiveTimelines {
         return states.keySet().stream();
     }
 
-    /** Blocks. Empty if it has no vote, or does not sleep. */
+    /** Returns empty if the timeline cannot vote or is not inactive. Blocks. */
     public Optional<TimelineLog.AtRest> describe(TimelineId timeline) {
         return votes(timeline) ? disks.apply(timeline) : Optional.empty();
     }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** One stream of WAL to one client, apart from its connection: what may be sent next (W4). */
+/** Decides which WAL may be sent next on one stream to one client (W4). It does not know the connection. */
 public final class ServedStream {
 
     private final ServedTimeline served;
@@ -74,7 +74,7 @@ public final class ServedStream {
     }
 
     /**
-     * Up to where it may be sent now.
+     * Returns the position up to which WAL may be sent now.
      *
      * @throws IOException if what was sent last is no longer part of the timeline
      */
@@ -98,7 +98,7 @@ public final class ServedStream {
     }
 
     /**
-     * Reads on.
+     * Reads the next bytes of the stream.
      *
      * @param end as last told by {@link #end}
      * @return number of bytes, at least one

@@ -16,13 +16,16 @@ public final class ServedTimeline {
     private final TimelineLog log;
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
-    /** Two of three Safekeepers have the WAL up to here; in memory only, told anew after a restart. */
+    /** Two of three Safekeepers have the WAL up to here. This is not stored, and is reported again after a restart. */
     private volatile Lsn quorum = Lsn.ZERO;
 
-    /** A writer whose stream is down may be there all the same. */
+    /**
+     * The quiet time is this many times as long with an attached writer, which may be alive although its stream is
+     * down.
+     */
     private static final int LONGER_FOR_A_WRITER = 20;
 
-    /** When an owner said something last, or a writer's stream came or went. */
+    /** The time of the last command from an owner, or of the last start or end of a writer's stream. */
     private volatile long usedAt;
 
     private volatile boolean attached;
@@ -33,14 +36,16 @@ public final class ServedTimeline {
         this.log = log;
     }
 
-    /** @param now of a clock that only goes on, in nanoseconds */
+    /**
+     * @param now the time of a monotonic clock, in nanoseconds
+     */
     public void used(long now, boolean toAWriter, boolean streams) {
         usedAt = now;
         attached = toAWriter;
         followed = streams;
     }
 
-    /** True if nobody writes, or has prepared to, for that long. */
+    /** Returns true if no writer has streamed or been prepared for that long. */
     public boolean isQuiet(long now, Duration time) {
         return !followed && now - usedAt >= time.toNanos() * (attached ? LONGER_FOR_A_WRITER : 1);
     }
@@ -49,7 +54,7 @@ public final class ServedTimeline {
         return followed;
     }
 
-    /** True if its writer is followed, and what the quorum was last said to have is here too. */
+    /** Returns true if this Safekeeper follows the writer, and has the WAL up to the last reported quorum position. */
     public boolean isAbreast() {
         return followed && !log.view().flushed().isBefore(quorum);
     }
@@ -89,7 +94,10 @@ public final class ServedTimeline {
         return log.view();
     }
 
-    /** Up to where a client may read (W4): a Safekeeper all that is durable here, others what the quorum has. */
+    /**
+     * Returns the position up to which a client may read (W4). A Safekeeper may read all durable WAL, and other clients
+     * only the WAL that the quorum has.
+     */
     public Lsn limit(boolean peer) {
         Lsn flushed = log.view().flushed();
         return peer ? flushed : Lsn.min(flushed, quorum);

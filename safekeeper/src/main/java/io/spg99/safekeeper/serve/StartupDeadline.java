@@ -8,7 +8,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Closes a connection on which no startup packet has come in time: half-open ones cost nothing for long. */
+/** Closes a connection that sends no startup packet in time, so that half-open connections do not pile up. */
 final class StartupDeadline extends ChannelHandlerAdapter {
 
     private final long seconds;

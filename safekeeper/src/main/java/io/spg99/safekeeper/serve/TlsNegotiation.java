@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The first words on a connection, in the clear: the client has to ask for TLS. */
+/** Handles the first packet of a connection, which is not encrypted. The client must ask for TLS. */
 final class TlsNegotiation extends ByteToMessageDecoder {
 
     /** The length of an SSLRequest and of a GSSENCRequest; no other packet is accepted before TLS. */

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /** The WAL server of one Safekeeper: PostgreSQL's replication protocol over TLS with client certificates, or a Unix socket. */
 public final class WalServer implements Closeable {
 
-    /** Peers, new generations, standbys: a few for each of the timelines that are awake. */
+    /** This allows a few connections for each awake timeline, from peers, new generations and standbys. */
     private static final int MOST_CONNECTIONS = 1024;
 
     private static final int THREADS = 2;
@@ -130,7 +130,7 @@ public final class WalServer implements Closeable {
         }
     }
 
-    /** Closes the channel at once if there are too many, and later if it does not say what it wants. */
+    /** Closes the channel at once if there are too many, and later if it sends no startup packet. */
     private static StartupDeadline admit(Channel channel, ChannelGroup connections) {
         connections.add(channel);
         StartupDeadline deadline = new StartupDeadline(STARTUP_SECONDS);

@@ -64,8 +64,8 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     private static final Pattern SHOW = Pattern.compile("SHOW\\s+\"?([A-Z_]{1,63})\"?", Pattern.CASE_INSENSITIVE);
 
     /**
-     * Version of the replication protocol spoken here, which has not changed since. Clients refuse servers newer than
-     * themselves and take older ones; each page of the WAL names its own version.
+     * The version that this server claims, because the replication protocol has not changed since. Clients refuse
+     * servers that are newer than themselves, and accept older ones. Each page of the WAL names its own version.
      */
     private static final String SERVER_VERSION = "15.0";
 
@@ -146,7 +146,9 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         find(context, user, parameters, System.nanoTime() + (opens ? OPEN_LIMIT.toNanos() : 0));
     }
 
-    /** @param deadline until then it may be about to be opened */
+    /**
+     * @param deadline how long to wait for a timeline that is being opened
+     */
     private void find(ChannelHandlerContext context, String user, Map<String, String> parameters, long deadline) {
         Optional<ServedTimeline> found = TimelineId.parse(user).flatMap(timelines::find);
         if (found.isPresent()) {
@@ -231,7 +233,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         List<@Nullable String> values = new ArrayList<>();
         values.add(Long.toUnsignedString(served.base().systemIdentifier()));
         values.add(Integer.toString(view.generation()));
-        // Before the quorum position is known here: where a client may begin, and wait for it.
+        // Before the quorum position is known here, this gives a position at which a client may begin and wait.
         values.add(Lsn.max(served.limit(peer), view.horizon()).toString());
         values.add(null);
         WalServerMessages.row(
@@ -407,7 +409,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         } else {
             context.write(WalServerMessages.copyDone(context.alloc()));
         }
-        // Twice, as PostgreSQL does it: its own clients wait for the second.
+        // PostgreSQL also sends two of these, and its own clients wait for the second.
         ServerMessages.commandComplete(out, "START_STREAMING");
         ServerMessages.commandComplete(out, "START_REPLICATION");
         reply(context, out);

@@ -1,4 +1,4 @@
-/** Serves WAL in PostgreSQL's replication protocol. */
+/** This package serves a Safekeeper's WAL to its readers in PostgreSQL's replication protocol. */
 @NullMarked
 package io.spg99.safekeeper.serve;
 

@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 final class FormerStore {
 
-    /** Whoever listens forgets what is not repeated. */
+    /** The report is repeated at this interval, because listeners forget one that is not. */
     private static final Duration REPEAT = Duration.ofSeconds(2);
 
     private sealed interface Message {}

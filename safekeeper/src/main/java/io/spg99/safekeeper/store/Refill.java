@@ -34,8 +34,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives this store the timelines that both others have and it has not: those of databases that sleep, as a database that is awake brings its
- * Safekeepers up to date itself. Child of {@link StoreSeat}, for as long as this store has its seat.
+ * Copies to this store the timelines that it lacks and both others have. It handles only sleeping databases, because an
+ * awake one brings its Safekeepers up to date itself. It is a child of {@link StoreSeat} for as long as this store
+ * holds its seat.
  *
  * <pre>
  * on            does, then
@@ -70,8 +71,8 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     /**
      * @param others the stores that have the two other seats and can be reached, by seat
-     * @param votes  whether this store has a vote in a timeline
-     * @param quorum speaks for the Safekeepers of one
+     * @param votes whether this store has a vote in a timeline
+     * @param quorum creates the WAL quorum of a timeline
      */
     record World(
             Supplier<Map<SafekeeperId, ActorRef<StoreMessage>>> others,
@@ -79,7 +80,9 @@ final class Refill extends AbstractBehavior<Refill.Message> {
             Function<TimelineBase, Behavior<QuorumCommand>> quorum,
             ActorRef<StoreMessage> parent) {}
 
-    /** @param lacking of {@code known} timelines, that both others have */
+    /**
+     * @param lacking how many this store lacks of the {@code known} timelines that both others have
+     */
     record Progress(int known, int lacking) implements StoreMessage.Private {}
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
@@ -108,7 +111,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
     private final TimerScheduler<Message> timers;
     private final Deque<TimelineId> next = new ArrayDeque<>();
 
-    /** Scans that each timeline is left out of, and how many more the next time. */
+    /** For each timeline that could not be copied, the number of scans that still skip it. */
     private final Map<TimelineId, Integer> leftOut = new HashMap<>();
 
     private final Map<TimelineId, Integer> failures = new HashMap<>();

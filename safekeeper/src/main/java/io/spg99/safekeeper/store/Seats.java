@@ -38,7 +38,7 @@ public record Seats(List<Holder> holders) {
         return holders.stream().filter(holder -> holder.seat().equals(seat)).findFirst();
     }
 
-    /** Under the names that go with promises. */
+    /** Returns the names of the holders, as a promise lists them. */
     List<SafekeeperId> names() {
         return holders.stream().map(Holder::name).toList();
     }
@@ -50,7 +50,7 @@ public record Seats(List<Holder> holders) {
         return new Seats(all);
     }
 
-    /** Of two stores that came to the same turn, what is known already stays: who gets it is decided by a later turn. */
+    /** If two stores claim the same turn, the known one stays, and a later turn decides between them. */
     Seats merge(Seats other) {
         Seats merged = this;
         for (Holder theirs : other.holders) {

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreFile {
 
-    /** In the directory of a Safekeeper. */
+    /** The file's name in the directory of a Safekeeper. */
     public static final String NAME = "store.json";
 
     private static final int FORMAT = 1;
 
-    /** Outside the first group. */
+    /** The format for every group but the first. */
     private static final int FORMAT_WITH_GROUP = 2;
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -20,11 +20,13 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface StoreMessage extends StorageMessage {
 
     /**
-     * @param store who says it
-     * @param seats as they are on its disk
-     * @param lacks both others have something that it has not
-     * @param asks  it wants to hear the same
-     * @param writers how many it follows; empty from builds that do not say
+     * A store's report of the seats.
+     *
+     * @param store the sender
+     * @param seats the seats as the sender has them on its disk
+     * @param lacks the sender lacks a timeline that both others have
+     * @param asks the sender wants a Hello in return
+     * @param writers how many writers the sender follows; empty from builds that do not report it
      */
     record Hello(
             String store,

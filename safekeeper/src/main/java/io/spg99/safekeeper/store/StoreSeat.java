@@ -64,7 +64,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private record ListenersListed(Receptionist.Listing listing) implements StoreMessage.Private {}
 
-    /** While it waits for something. */
+    /** The interval of checks while the store waits for something. */
     private static final Duration LOOK_OFTEN = Duration.ofMillis(500);
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
@@ -72,14 +72,14 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     /** Longer than the time from a writer's promises until it is followed, so that a wake is not disturbed. */
     private static final Duration QUIET = Duration.ofSeconds(3);
 
-    /** Names take some 35 bytes each, a message at most 256 KiB. */
+    /** The most timelines on one page. A name takes about 35 bytes, and a message has at most 256 KiB. */
     private static final int MOST_LISTED = 4000;
 
-    /** Others ask again when they have waited for long. */
+    /** The most requests that wait until all timelines are open. A dropped one is repeated by its sender. */
     private static final int MOST_EARLY = 16;
 
     /**
-     * What the Safekeeper lends.
+     * The parts of the Safekeeper that this actor uses.
      *
      * @param caughtUp run once, see {@link CatchingUp}; must not block
      */
@@ -126,7 +126,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     /** Where each store was heard from last. */
     private final Map<String, ActorRef<StoreMessage>> refs = new HashMap<>();
 
-    /** For the thread of {@link Refill}. */
+    /** This is volatile, because {@link Refill} reads it on its own thread. */
     private volatile Map<SafekeeperId, ActorRef<StoreMessage>> others = Map.of();
 
     private Standing standing = new Standing.Waiting("it is starting");
@@ -136,7 +136,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     /** Present from the time it holds its ID until it follows the same writers as the others. */
     private Optional<CatchingUp> catchingUp = Optional.empty();
 
-    /** To be answered once all timelines are open. */
+    /** The requests that are answered once all timelines are open. */
     private final List<StoreMessage.Ask> early = new ArrayList<>();
 
     private Optional<Refill.Progress> progress = Optional.empty();
@@ -402,7 +402,10 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     // Timelines
 
-    /** For any thread. It asks the sleepers twice, because the timeline may be opened or closed meanwhile. */
+    /**
+     * Any thread may call it. It asks the inactive timelines twice, because the timeline may be opened or closed
+     * meanwhile.
+     */
     private boolean votes(TimelineId timeline) {
         if (home.sleepers().votes(timeline)) {
             return true;

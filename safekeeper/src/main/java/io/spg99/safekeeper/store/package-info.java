@@ -1,4 +1,7 @@
-/** Which store has a Safekeeper's seat, and how one that has just got it is given the WAL that the two others have. */
+/**
+ * This package decides which store (data directory) holds a Safekeeper's seat (ID). It also refills a new store with
+ * the WAL that the other two have.
+ */
 @NullMarked
 package io.spg99.safekeeper.store;
 

@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * What lets a pass skip the timelines and the databases that have not changed. It is one object, which a pass replaces
- * at its end. If it is lost or outdated, the next pass only takes longer. Thread-safe.
+ * This index lets a pass skip the timelines and the databases that have not changed. It is one object, which a pass
+ * replaces at its end. If it is lost or outdated, the next pass only takes longer. Thread-safe.
  *
  * <pre>
  * spg99 copy index 1
@@ -43,7 +43,7 @@ final class CopyIndex {
      */
     record Entry(String source, String copy, String version, Instant readAt, Instant goneAt) {
 
-        /** Equals no digest, so the next pass does not skip the timeline. */
+        /** This value equals no digest, so the next pass does not skip the timeline. */
         static final String UNFINISHED = "-";
     }
 
@@ -54,7 +54,7 @@ final class CopyIndex {
     /** Only these are stored, so the results of deleted and changed databases disappear. */
     private final Map<String, String> results = new ConcurrentHashMap<>();
 
-    /** Blocks. */
+    /** Reads the index of a copy. Blocks. */
     static CopyIndex read(ObjectStore target) throws IOException {
         return decode(ObjectTransfers.bytes(target, KEY));
     }

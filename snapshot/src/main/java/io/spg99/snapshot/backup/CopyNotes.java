@@ -44,7 +44,7 @@ record CopyNotes(Instant verifiedUpTo, Set<String> damaged, Map<String, Instant>
 
     private static final String HEADER = "spg99 copy notes 1";
 
-    /** Blocks. */
+    /** Reads the notes with this name. Blocks. */
     static CopyNotes read(ObjectStore target, String name) throws IOException {
         return decode(ObjectTransfers.bytes(target, PREFIX + name));
     }

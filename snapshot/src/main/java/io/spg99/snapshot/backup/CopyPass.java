@@ -65,7 +65,7 @@ public final class CopyPass {
      */
     public record Settings(Path scratch, Duration delay, int parallel, Clock clock) {}
 
-    /** Is called by several threads at once. */
+    /** Observes a pass. Several threads call it at once. */
     public interface Progress {
 
         default void onRound(int number, int timelines) {}

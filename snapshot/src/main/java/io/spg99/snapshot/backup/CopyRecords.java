@@ -26,7 +26,9 @@ public final class CopyRecords {
     private static final String CATALOG = "backup/catalog/";
     private static final String RECOVERED = "backup/recovered/";
 
-    /** What a new file system or the test of a bucket leaves. */
+    /**
+     * The directories that a new file system or the test of a bucket leaves. A store with only these counts as empty.
+     */
     private static final Set<String> IGNORED = Set.of("lost+found", "probe");
 
     /**

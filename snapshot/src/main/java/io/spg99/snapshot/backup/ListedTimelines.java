@@ -33,7 +33,7 @@ record ListedTimelines(
 
     private static final String ID = "[0-9a-f]{32}";
 
-    /** Blocks. */
+    /** Lists the timelines of both stores. Blocks. */
     static ListedTimelines list(ObjectStore source, ObjectStore target, TimelineId catalog) throws IOException {
         List<String> inSource = source.listDirectories("timelines/");
         Set<TimelineId> deleted = Set.copyOf(new Pins(source).timelines(Pins.DELETED));

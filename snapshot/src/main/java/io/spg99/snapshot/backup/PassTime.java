@@ -23,7 +23,7 @@ record PassTime(Instant own, Instant ofSource) {
     /** An idle catalog commits every five minutes. */
     private static final Duration LONGEST_SILENCE = Duration.ofMinutes(10);
 
-    /** Blocks. */
+    /** Reads the source's time. Blocks. */
     static PassTime read(CopyPass.Source source, Instant own) throws IOException {
         String prefix = TimelineCopy.prefix(source.catalog().timeline());
         List<ListedObject> tails = source.objects().describe(prefix + "tail/");

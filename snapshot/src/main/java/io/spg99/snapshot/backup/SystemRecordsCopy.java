@@ -54,8 +54,8 @@ final class SystemRecordsCopy {
     }
 
     /**
-     * Comes before all timelines. The IDs of recovered timelines are derived from the recovery's number, so a recovery
-     * from the copy must not take a number whose timelines have been copied.
+     * Call it before any timeline is copied. The IDs of recovered timelines are derived from the recovery's number, so
+     * a recovery from the copy must not take a number whose timelines have been copied.
      */
     void reserveNumbers() throws IOException {
         copy(transfers.target(), key -> key.contains("/recoveries/") && isBegin(key));
@@ -66,7 +66,10 @@ final class SystemRecordsCopy {
         return transfers.target().exists(prefix + "begin");
     }
 
-    /** Makes the source's last recovery the one that a recovery starts from, and last of all the copy a platform. */
+    /**
+     * Makes the source's last recovery the one that a recovery starts from. Its last step turns the copy into a
+     * platform.
+     */
     void complete(ObjectStore into) throws IOException {
         copy(into, key -> key.endsWith("/created"));
         copy(into, SystemRecordsCopy::isBegin);

@@ -173,7 +173,10 @@ final class TimelineCopy {
         return new Attempt(objects, complete, listed.isEmpty() || complete.contains(listed.getLast()));
     }
 
-    /** Begins with the newest manifest's, whoever owns them, and returns the manifests that have all theirs. */
+    /**
+     * Copies the layers of these manifests, whoever owns them, beginning with the newest manifest. Returns the
+     * manifests that have all their layers.
+     */
     private List<Head> copyLayers(PrefixComparison objects, List<Head> manifests) throws IOException {
         Set<StoredObject> needed = new LinkedHashSet<>();
         lostBySource(objects, manifests).forEach(head -> needed.addAll(head.objects()));

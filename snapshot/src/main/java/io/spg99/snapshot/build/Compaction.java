@@ -27,7 +27,7 @@ final class Compaction {
     /** Small layers are merged when there are this many. */
     static final int MOST_SMALL_LAYERS = 24;
 
-    /** How many of them are left then, so that not every snapshot has to merge some. */
+    /** The number of small layers that a merge leaves, so that not every snapshot has to merge some. */
     private static final int FEW_SMALL_LAYERS = MOST_SMALL_LAYERS / 2;
 
     /** Patches take little space, so their layers may become this much emptier and smaller before they are copied. */

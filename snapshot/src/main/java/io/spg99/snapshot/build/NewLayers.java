@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NewLayers implements Closeable {
 
-    /** 8 MB. */
+    /** The buffer has 8 MB. */
     private static final int BUFFERED_BLOCKS = 1024;
 
     private final SnapshotStore store;

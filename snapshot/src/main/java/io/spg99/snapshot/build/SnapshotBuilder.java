@@ -91,7 +91,10 @@ public final class SnapshotBuilder {
             return compacts && format == ManifestFormat.WITH_PATCHES;
         }
 
-        /** It has other random names, because the first attempt may have stored objects. */
+        /**
+         * Returns a target for a second attempt, without compaction. It has other random names, because the first
+         * attempt may have stored objects.
+         */
         Target withoutCompaction() {
             return new Target(generation, redo, end, clock, random + Integer.MAX_VALUE, format, false, threads);
         }
@@ -125,7 +128,8 @@ public final class SnapshotBuilder {
     }
 
     /**
-     * Does the same with a cache of the previous snapshot's bases, which then has those of the new one.
+     * Stores the next snapshot's objects, and returns its manifest. The cache has the bases of the previous snapshot
+     * before the call, and those of the new one afterwards.
      *
      * @param before the snapshot that the directory was made from, see {@link PostgresDirectory#hydrate} and {@link
      *     SoftBasebackup#lay}

@@ -37,7 +37,7 @@ public final class SnapshotCopy {
     /** Own objects up to this total stay in memory, so that copies still work after their timeline was deleted. */
     private static final int MOST_KEPT_BYTES = 1 << 20;
 
-    /** At most 2 MB. */
+    /** One read takes this many groups, which is at most 2 MB. */
     private static final int GROUPS_AT_ONCE = 32;
 
     private final SnapshotStore source;

@@ -1,9 +1,12 @@
 package io.spg99.snapshot.codec;
 
-/** What all of a snapshot is cut into. */
+/** The size of the blocks into which every file of a snapshot is divided. */
 public final class Blocks {
 
-    /** Bytes of a block: PostgreSQL's BLCKSZ. The last block of a file that is no relation is filled up with zeros. */
+    /**
+     * The size of a block in bytes, which is PostgreSQL's BLCKSZ. The last block of a file that is not a relation is
+     * padded with zeros.
+     */
     public static final int SIZE = 8192;
 
     private Blocks() {}

@@ -12,7 +12,7 @@ public final class BodyWriter {
     private int length;
     private String before = "";
 
-    /** LEB128. */
+    /** Writes a number as LEB128. */
     public void number(long value) {
         reserve(10);
         long rest = value;
@@ -23,7 +23,7 @@ public final class BodyWriter {
         bytes[length++] = (byte) rest;
     }
 
-    /** Zigzag, so that a small negative number is short too. */
+    /** Writes a signed number in zigzag encoding, so that a small negative number is short too. */
     public void signed(long value) {
         number((value << 1) ^ (value >> 63));
     }

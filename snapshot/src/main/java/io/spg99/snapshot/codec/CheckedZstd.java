@@ -9,12 +9,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Objects that are one zstd frame with a checksum of its content (XXH64, of which 32 bits are stored). Those that were written by
- * commit 5a1d9dc have none: they open, and whoever reads one can tell.
+ * Writes and reads objects that are one zstd frame with a checksum of its content (the low 32 bits of XXH64). Objects
+ * that commit 5a1d9dc wrote have no checksum. They can still be read, and the reader can tell that they lack one.
  */
 public final class CheckedZstd {
 
-    /** Of a frame's header: a magic number of four bytes, and the descriptor that says whether there is a checksum. */
+    /**
+     * The offset of the descriptor in a frame's header, after the magic number. It says whether there is a checksum.
+     */
     private static final int DESCRIPTOR = 4;
 
     private static final int HAS_CHECKSUM = 1 << 2;
@@ -25,7 +27,7 @@ public final class CheckedZstd {
         return new ZstdOutputStream(to).setChecksum(true);
     }
 
-    /** The content of one object. What was read of it may be used once {@link #finish} has returned. */
+    /** The content of one object. The bytes that were read may be used only after {@link #finish} has returned. */
     public static final class Content extends FilterInputStream {
 
         private final boolean checked;
@@ -40,7 +42,10 @@ public final class CheckedZstd {
             return checked;
         }
 
-        /** Reads what is left: the checksum comes last. @throws IOException if the content is not what was written */
+        /**
+         * Reads the rest of the object, because the checksum comes last. @throws IOException if the content is not what
+         * was written
+         */
         public void finish() throws IOException {
             in.transferTo(OutputStream.nullOutputStream());
         }

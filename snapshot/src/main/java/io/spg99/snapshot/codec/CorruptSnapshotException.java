@@ -2,7 +2,7 @@ package io.spg99.snapshot.codec;
 
 import java.io.IOException;
 
-/** An object of a snapshot is not what was written: nothing of it is served. Reading it again does not help. */
+/** An object of a snapshot is not what was written, so none of it is served. Reading it again does not help. */
 public final class CorruptSnapshotException extends IOException {
 
     private static final long serialVersionUID = 1;

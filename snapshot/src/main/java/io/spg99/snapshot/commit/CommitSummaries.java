@@ -36,10 +36,10 @@ public final class CommitSummaries {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommitSummaries.class);
 
-    /** Requests at once. A search among 4,000 manifests then takes three or four round trips. */
+    /** The most requests that run at once. A search among 4,000 manifests then takes three or four round trips. */
     private static final int PARALLEL = 16;
 
-    /** Lists of notable commits that are read at once. They can be large. */
+    /** The most lists of notable commits that are read at once. It is lower because they can be large. */
     private static final int PARALLEL_LISTS = 8;
 
     private final ObjectStore objects;

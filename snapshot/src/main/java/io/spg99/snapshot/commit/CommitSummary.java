@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public record CommitSummary(
         Optional<Instant> latestSeen, Instant unseenUpTo, List<Pending> pending, List<Setback> setbacks) {
 
-    /** Of a timeline without commits. */
+    /** The summary of a timeline without commits. */
     public static final CommitSummary NONE = unseen(Instant.EPOCH);
 
     /** @param message the text of the transaction's logical message */
@@ -40,7 +40,7 @@ public record CommitSummary(
         setbacks = List.copyOf(setbacks);
     }
 
-    /** Of commits whose times are in order. */
+    /** Creates the summary of commits whose times are in order. */
     public CommitSummary(Optional<Instant> latestSeen, Instant unseenUpTo, List<Pending> pending) {
         this(latestSeen, unseenUpTo, pending, List.of());
     }

@@ -28,12 +28,12 @@ public final class NewestObjectsCheck implements SnapshotDamage.Suspects {
 
     private static final int MOST_OBJECTS = 32;
 
-    /** Of an object that does not fit into this, only the length is checked. */
+    /** An object that does not fit into this many bytes has only its length checked. */
     private static final long MOST_BYTES = 16 << 20;
 
     private final ObjectStore objects;
 
-    /** It bounds the memory of many seals at once. */
+    /** These permits bound the memory when many seals run at once. */
     private final FairPermits checks = new FairPermits(2);
 
     public NewestObjectsCheck(ObjectStore objects) {

@@ -130,7 +130,9 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         return ObjectFrames.withHeader(MAGIC, VERSION, Zstd.compress(out.toByteArray(), LEVEL));
     }
 
-    /** @param key the name to report if this is no origin, whole and unchanged */
+    /**
+     * @param key the name to report if the bytes are not an intact origin
+     */
     public static Origin decode(String key, byte[] bytes) throws CorruptSnapshotException {
         ObjectFrames.checkHeader(key, bytes, MAGIC, VERSION, "it is not an origin of version " + VERSION);
         return BodyReader.parse(key, bytes, ObjectFrames.HEADER, LONGEST_BODY, in -> read(key, in));

@@ -64,7 +64,7 @@ public final class Basebackup {
         return startObject;
     }
 
-    /** Of a start object: the key of the prewarm list that was the newest when it was made, if there was one. */
+    /** Returns the key of the prewarm list that was the newest when this start object was made, if there was one. */
     public Optional<String> prewarmList() {
         return Optional.of(prewarmList).filter(key -> !key.isEmpty());
     }

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  */
 public final class HotBlocks {
 
-    /** 100,000 ranges, some 3 MB. */
+    /** This is enough for 100,000 ranges, which take about 3 MB. */
     private static final int MOST_BYTES = 4 << 20;
 
     private static final Pattern LINE = Pattern.compile("([a-zA-F0-9/_.]{1,60}) ([0-9]{1,9}) ([0-9]{1,9})");
@@ -32,8 +32,8 @@ public final class HotBlocks {
     private final String prefix;
 
     /**
-     * @param atStart read by a start and its first connections
-     * @param hot     read, and still there
+     * @param atStart the blocks that a start and its first connections have read
+     * @param hot the blocks that were read and are still local
      */
     public record Remembered(List<BlockRange> atStart, List<BlockRange> hot) {
 
@@ -77,9 +77,9 @@ public final class HotBlocks {
     }
 
     /**
-     * Replaces what was remembered before. Blocks.
+     * Replaces the stored list. Blocks.
      *
-     * @param number of those of this generation
+     * @param number the list's number within this generation
      */
     public void remember(int generation, int number, Remembered remembered) throws IOException {
         List<String> before = objects.list(prefix);
@@ -107,7 +107,7 @@ public final class HotBlocks {
         return text.toString();
     }
 
-    /** Free space maps come from the estate: what is fetched must not be in its way. */
+    /** Leaves out free space maps. They come from the shutdown state, and a fetched block must not get in their way. */
     private static void append(StringBuilder text, BlockRange range) {
         if (range.file().fork() != RelationFile.Fork.FREE_SPACE_MAP) {
             text.append(range.file().path())

@@ -4,7 +4,7 @@ import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.object.ObjectRange;
 import java.util.List;
 
-/** A call of {@link PageService}, as it travels. */
+/** A call of {@link PageService} in the form in which it is sent. */
 public sealed interface PageRequest {
 
     /** The timeline that asks. The Pageserver shares its memory fairly among these. */

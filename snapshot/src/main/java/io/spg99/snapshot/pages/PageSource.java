@@ -23,7 +23,7 @@ public interface PageSource {
 
     @FunctionalInterface
     interface PrewarmList {
-        /** Blocks. */
+        /** Reads the list. Blocks. */
         HotBlocks.Remembered read() throws IOException;
     }
 

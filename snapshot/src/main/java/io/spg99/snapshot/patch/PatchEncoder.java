@@ -21,7 +21,7 @@ public final class PatchEncoder {
     /** Rows and line pointers move by multiples of this. */
     private static final int ALIGNMENT = 4;
 
-    /** So many bytes find their place in the base. Fewer would often be the same in every row. */
+    /** The encoder looks up this many bytes in the base. Fewer would often be the same in every row. */
     private static final int KEY = 2 * Long.BYTES;
 
     private static final int HASH_BITS = 12;

@@ -1,4 +1,7 @@
-/** Patches, which describe a block by its difference from an earlier version. They know nothing of snapshots. */
+/**
+ * This package encodes and applies patches, which describe a block by its difference from an earlier version. It knows
+ * nothing about snapshots.
+ */
 @NullMarked
 package io.spg99.snapshot.patch;
 

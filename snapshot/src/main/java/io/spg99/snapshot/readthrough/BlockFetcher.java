@@ -281,7 +281,9 @@ final class BlockFetcher {
         }
     }
 
-    /** Otherwise a fast scan would fill the disk faster than eviction frees it. */
+    /**
+     * Delays a need while eviction is behind. Otherwise a fast scan would fill the disk faster than eviction frees it.
+     */
     private void processAfterEviction(Need need) {
         if (evictor.isBehind() && System.nanoTime() - need.startNanos < LONGEST_HOLD.toNanos()) {
             loop.submitAfter(HOLD_STEP, () -> processAfterEviction(need));

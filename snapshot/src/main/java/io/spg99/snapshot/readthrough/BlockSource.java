@@ -5,25 +5,26 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Port: whoever has the blocks that are not on the local disk. */
+/** The port to the source of the blocks that are not on the local disk. */
 @FunctionalInterface
 public interface BlockSource {
 
     /**
-     * Fetches blocks of one file. Called by the agent's one thread: returns at once, or holds up all other requests of this
-     * data directory. The result is completed by a thread that may block for as long as it takes to write the blocks to a
-     * local file. Any failure is tried again, until the read that waits for it is given up, but for {@link UnreadableBlocksException}.
+     * Fetches blocks of one file. The agent's only thread calls this, so it must return at once, or it delays all other
+     * requests of this data directory. The thread that completes the result may block while it writes the blocks to a
+     * local file. The agent retries every failure except {@link UnreadableBlocksException}, until the waiting read
+     * gives up.
      *
      * @param count at most {@link ReadThrough#MOST_BLOCKS}
-     * @return with {@code count * RelationFile.BLOCK} bytes remaining; the agent reads them, and keeps nothing of it
+     * @return a buffer with {@code count * RelationFile.BLOCK} bytes remaining, which the agent reads and does not keep
      */
     CompletionStage<ByteBuffer> read(RelationFile file, int first, int count);
 
     /**
-     * Fetches several pieces at once, as {@link #read(RelationFile, int, int)} does one: what {@link #together} names, or a part of
-     * that.
+     * Fetches several pieces at once, in the same way as {@link #read(RelationFile, int, int)}. The pieces are a result
+     * of {@link #together}, or a part of one.
      *
-     * @return with the bytes of all of them, in the order of {@code pieces}
+     * @return a buffer with the bytes of all pieces, in their order
      */
     default CompletionStage<ByteBuffer> read(List<BlockRange> pieces) {
         CompletionStage<ByteBuffer> all = CompletableFuture.completedFuture(ByteBuffer.allocate(0));
@@ -41,8 +42,8 @@ public interface BlockSource {
     }
 
     /**
-     * The blocks that come at no cost worth mentioning when {@code block} does, and that one: of any file, {@link
-     * ReadThrough#MOST_BLOCKS} at most. Called by the agent's one thread.
+     * Returns {@code block} and the blocks that can be fetched with it at almost no cost. They may be in any file, and
+     * are at most {@link ReadThrough#MOST_BLOCKS}. The agent's only thread calls this.
      */
     default List<BlockRange> together(RelationFile file, int block) {
         return List.of(new BlockRange(file, block, 1));

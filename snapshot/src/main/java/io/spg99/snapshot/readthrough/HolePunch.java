@@ -8,10 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** Gives disk space of parts of files back, which Java cannot: a small program of ours does. For one thread at a time. */
+/**
+ * Punches holes into files to free their disk space. Java cannot do that, so a small program of the platform does. For
+ * one thread at a time.
+ */
 final class HolePunch implements AutoCloseable {
 
-    /** EOPNOTSUPP and ENOSYS, as the program has no locale. */
+    /** The messages of EOPNOTSUPP and ENOSYS. They are always in English, because the program sets no locale. */
     private static final Set<String> NO_HOLES = Set.of("Operation not supported", "Function not implemented");
 
     private final Process process;
@@ -35,7 +38,7 @@ final class HolePunch implements AutoCloseable {
         return new HolePunch(builder.start());
     }
 
-    /** The file system has no holes: nothing was changed, and there is no use in trying again. */
+    /** The file system does not support holes. Nothing was changed, and a retry would fail too. */
     static final class NoHolesException extends IOException {
 
         private static final long serialVersionUID = 1;
@@ -45,7 +48,9 @@ final class HolePunch implements AutoCloseable {
         }
     }
 
-    /** @throws IOException if it is not known whether it was done */
+    /**
+     * @throws IOException if the hole may or may not have been punched
+     */
     void punch(String path, long offset, long length) throws IOException {
         // The stream lives as long as the program.
         @SuppressWarnings("resource")
@@ -61,7 +66,7 @@ final class HolePunch implements AutoCloseable {
         }
     }
 
-    /** The program ends when its input does. */
+    /** Closes the program's input, which ends it. */
     @Override
     public void close() throws IOException {
         process.getOutputStream().close();

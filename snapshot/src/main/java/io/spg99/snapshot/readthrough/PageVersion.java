@@ -4,8 +4,8 @@ import io.spg99.postgres.wal.Lsn;
 import java.util.Arrays;
 
 /**
- * Whether two copies of a block, one of which went through redo, are the same version of it: the last WAL record that changed
- * them is the same one. Redo does not make bytewise copies (hint bits and command ids are not in the WAL).
+ * Decides whether two copies of a block are the same version, which means that the same WAL record changed them last.
+ * One copy went through redo, so their bytes may differ: hint bits and command IDs are not in the WAL.
  *
  * <p>PostgreSQL's page header: pd_lsn 8 bytes, pd_checksum 2, pd_flags 2, pd_lower, pd_upper, pd_special and
  * pd_pagesize_version 2 each, pd_prune_xid 4.
@@ -18,15 +18,17 @@ final class PageVersion {
     private static final int UPPER = 14;
     private static final int BOUNDS_END = 20;
 
-    /** PD_ALL_VISIBLE: set without a new pd_lsn, and the visibility map relies on it. The other flags are hints. */
+    /**
+     * PD_ALL_VISIBLE. It is set without a new pd_lsn, and the visibility map relies on it. The other flags are hints.
+     */
     private static final int ALL_VISIBLE = 4;
 
-    /** A block that was never changed by a WAL record has a smaller one: zero, or that of an index being built. */
+    /** A block that no WAL record has changed has a smaller LSN: zero, or that of an index that is being built. */
     private static final Lsn SMALLEST_LSN = new Lsn(2);
 
     private PageVersion() {}
 
-    /** False also where it cannot be known. */
+    /** Returns true only if the versions are known to be the same. */
     static boolean same(byte[] one, int oneOffset, byte[] other, int otherOffset) {
         return !lsn(one, oneOffset).isBefore(SMALLEST_LSN)
                 && isUsed(one, oneOffset)
@@ -43,7 +45,7 @@ final class PageVersion {
         return Arrays.equals(one, oneOffset + from, oneOffset + to, other, otherOffset + from, otherOffset + to);
     }
 
-    /** Two little-endian halves, the upper one first. */
+    /** Reads pd_lsn, which has two little-endian halves, the upper one first. */
     static Lsn lsn(byte[] page, int offset) {
         long high = 0;
         long low = 0;

@@ -23,9 +23,9 @@ import java.util.SortedMap;
 import java.util.stream.IntStream;
 
 /**
- * Which blocks of which files are on the local disk: a file that the agent and all processes of one PostgreSQL server have
- * mapped, and change by compare-and-swap. docs/internals/storage.md describes it. The library declares the same
- * format in spg99_readthrough/presence_map.h.
+ * Records which blocks of which files are on the local disk. The agent and all processes of one PostgreSQL server map
+ * this file into memory, and change it by compare-and-swap. docs/internals/storage.md describes it. The library
+ * declares the same format in spg99_readthrough/presence_map.h.
  *
  * <pre>
  * header   magic 8 bytes "SPG99RT4", length u64, files u32, limit in ms u32, hits u64, room u32, added u32, pages u32, taken u32,
@@ -46,7 +46,10 @@ import java.util.stream.IntStream;
  */
 final class PresenceMap {
 
-    /** Bits and values of a block's state; those without {@link #READABLE} are {@link #MISSING}, {@link #IN_IMAGE} and three kinds of busy. */
+    /**
+     * The bits and values of a block's state. A state without {@link #READABLE} is {@link #MISSING}, {@link #IN_IMAGE}
+     * or one of three claims.
+     */
     static final int MISSING = 0;
 
     static final int FILLING = 1;
@@ -61,7 +64,7 @@ final class PresenceMap {
     /** The state of a block that was changed locally and has not been used since the last pass of eviction. */
     static final int DIRTY_UNUSED = READABLE | DIRTY;
 
-    /** What a file's name stands for. */
+    /** The values of a file's place, which says whether the file exists in the data directory. */
     static final int ABSENT = 0;
 
     static final int CREATING = 1;
@@ -72,7 +75,10 @@ final class PresenceMap {
             .order(ByteOrder.LITTLE_ENDIAN)
             .getLong();
 
-    /** Files that may be added, and pages of states: enough for a terabyte; 66 MB of holes. Beyond that nothing is evicted. */
+    /**
+     * The capacity for added files, and for pages of states. It is enough for a terabyte, and takes 66 MB of holes.
+     * Blocks beyond it are never evicted.
+     */
     private static final int ROOM = 16384;
 
     private static final int PAGES = 16384;
@@ -119,7 +125,7 @@ final class PresenceMap {
     /** The lowest bit of each state in a word. */
     private static final int EACH_STATE = 0x1111_1111;
 
-    /** Of a block that has no place for one: it was never written, or there was no page left. */
+    /** The state of a block that has no room for one, because it was never written or no page was left. */
     private static final int NO_STATE = READABLE | CUT;
 
     /** Sixteen blocks that have {@link #NO_STATE}. */
@@ -187,7 +193,8 @@ final class PresenceMap {
                 entry += ENTRY;
                 states += statesLength(size.getValue());
             }
-            // Not through the mapping: a page of it that is touched first, in a hole, is read ahead of as in any file.
+            // This does not write through the mapping, because the first access to a page in a hole would cause
+            // read-ahead.
             write(channel, head, 0);
             write(channel, littleEndian(Math.min(states - firstState, WRITTEN_STATES)), firstState);
             MappedByteBuffer bytes = channel.map(FileChannel.MapMode.READ_WRITE, 0, length);
@@ -229,22 +236,25 @@ final class PresenceMap {
         return packed(blocks) / PER_WORD * Integer.BYTES;
     }
 
-    /** Blocks that have their states right in the map: whole words. */
+    /** Returns the number of blocks whose states are in the entry's own words, which is a whole number of words. */
     private static int packed(int blocks) {
         return (blocks + PER_WORD - 1) / PER_WORD * PER_WORD;
     }
 
-    /** Files that the map was made with: the first ones. */
+    /** Returns the number of files that the map was created with. They have the first indexes. */
     int listed() {
         return listed;
     }
 
-    /** Those and the ones added since, of which some may have no place yet. */
+    /** Returns the number of listed and added files. Some added ones may have no place yet. */
     int files() {
         return listed + Math.min(room, (int) WORD.getVolatile(bytes, ADDED_OFFSET));
     }
 
-    /** Whether room or pages are used up: files and blocks that come now have no state, and stay. */
+    /**
+     * Returns whether the entries or the pages are used up. Further files and blocks then get no state, and are never
+     * evicted.
+     */
     boolean isFull() {
         return (int) WORD.getVolatile(bytes, ADDED_OFFSET) >= room
                 || (int) WORD.getVolatile(bytes, TAKEN_OFFSET) >= bytes.getInt(PAGES_OFFSET);
@@ -273,7 +283,7 @@ final class PresenceMap {
         return bytes.getInt(entry(index) + BLOCKS_OFFSET);
     }
 
-    /** All blocks from here on are local, and have no state. Not less than {@link #blocks}. */
+    /** Returns the block number from which all blocks are local and have no state. It is at least {@link #blocks}. */
     int extent(int index) {
         int listedBlocks = packed(blocks(index));
         for (int slot = PAGES_OF_FILE - 1; slot >= 0; slot--) {
@@ -352,7 +362,7 @@ final class PresenceMap {
         WORD.setVolatile(bytes, FAR_OFFSET, far ? 1 : 0);
     }
 
-    /** To be called before blocks are punched out, after they were claimed. */
+    /** Call it after blocks were claimed, and before they are punched out. */
     void countEviction(int index) {
         WORD.getAndAdd(bytes, entry(index) + EVICTIONS_OFFSET, 1);
     }
@@ -453,7 +463,10 @@ final class PresenceMap {
         return false;
     }
 
-    /** Blocks that reads found local, up to some hundreds less for each running process. */
+    /**
+     * Returns the number of blocks that reads have found local. It lags by up to a few hundred for each running
+     * process.
+     */
     long hits() {
         return (long) LONG.getVolatile(bytes, HITS_OFFSET);
     }

@@ -5,16 +5,17 @@ import java.time.Duration;
 /**
  * What one data directory's cache has done since it was opened. Blocks are 8 kB.
  *
- * @param hits           blocks that reads of PostgreSQL found local, since the directory was made; some hundreds per process behind
- * @param misses         blocks that a read had to wait for
- * @param waited         by all those reads together
- * @param fetchedBlocks  fetched for any reason, reading ahead included
- * @param aheadBlocks    fetched because a process was expected to read them soon
- * @param failedReads    reads that ended with an I/O error
- * @param evictedBlocks  given back
- * @param residentBlocks of the snapshot's files, local now
- * @param dirtyBlocks    of these, newer than the snapshot
- * @param totalBlocks    of the snapshot's files
+ * @param hits blocks that reads of PostgreSQL found local, since the directory was made; the count lags by a few
+ *     hundred per process
+ * @param misses blocks that a read had to wait for
+ * @param waited the total time that those reads have waited
+ * @param fetchedBlocks fetched for any reason, reading ahead included
+ * @param aheadBlocks fetched because a process was expected to read them soon
+ * @param failedReads reads that ended with an I/O error
+ * @param evictedBlocks blocks whose disk space was freed
+ * @param residentBlocks the blocks of the snapshot's files that are local now
+ * @param dirtyBlocks those of them that are newer than the snapshot
+ * @param totalBlocks all blocks of the snapshot's files
  */
 public record ReadThroughFigures(
         long hits,
@@ -30,7 +31,7 @@ public record ReadThroughFigures(
 
     public static final ReadThroughFigures NONE = new ReadThroughFigures(0, 0, Duration.ZERO, 0, 0, 0, 0, 0, 0, 0);
 
-    /** Of two data directories. */
+    /** Returns the sum for two data directories. */
     public ReadThroughFigures plus(ReadThroughFigures other) {
         return new ReadThroughFigures(
                 hits + other.hits,
@@ -45,7 +46,7 @@ public record ReadThroughFigures(
                 totalBlocks + other.totalBlocks);
     }
 
-    /** What it has done, when nothing of it is there any more. */
+    /** Returns the figures of a cache that is gone, which keeps its counters but has no blocks. */
     public ReadThroughFigures ended() {
         return new ReadThroughFigures(
                 hits, misses, waited, fetchedBlocks, aheadBlocks, failedReads, evictedBlocks, 0, 0, 0);

@@ -19,7 +19,7 @@ public final class ReadThroughLibrary {
         this.paths = paths;
     }
 
-    /** Puts it into {@code directory}, which PostgreSQL's user can reach. */
+    /** Installs the library in {@code directory}, which PostgreSQL's user must be able to reach. */
     public static ReadThroughLibrary install(Path directory) throws IOException {
         Map<PostgresMajor, Path> paths = new EnumMap<>(PostgresMajor.class);
         for (PostgresMajor major : PostgresMajor.ALL) {
@@ -29,8 +29,8 @@ public final class ReadThroughLibrary {
     }
 
     /**
-     * What PostgreSQL must have in its environment. The presence map must be there before it opens its first relation, which
-     * a server that is held does not do.
+     * Returns the variables that PostgreSQL needs in its environment. The presence map must exist before the server
+     * opens its first relation, which a held server has not done yet.
      *
      * @param shared as in {@link ReadThrough#prepare}
      * @param pgdata where the server starts, as {@link io.spg99.postgres.PostgresProcess} does; its {@code

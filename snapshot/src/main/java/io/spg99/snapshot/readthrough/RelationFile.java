@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  */
 public record RelationFile(int database, int relation, Fork fork, int segment) implements Comparable<RelationFile> {
 
-    /** With PostgreSQL's numbers. */
+    /** A fork of a relation, with PostgreSQL's number for it. */
     public enum Fork {
         MAIN(0, ""),
         FREE_SPACE_MAP(1, "_fsm"),
@@ -66,7 +66,10 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
         }
     }
 
-    /** From a path relative to the data directory; empty if that is no relation's, or a temporary one's. */
+    /**
+     * Parses a path relative to the data directory. Returns empty unless it is a file of a relation that is not
+     * temporary.
+     */
     public static Optional<RelationFile> parse(String path) {
         Matcher matcher = PATH.matcher(path);
         if (!matcher.matches()) {
@@ -91,7 +94,7 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
         return Slru.hasOid(database);
     }
 
-    /** Relative to the data directory. */
+    /** Returns the path relative to the data directory. */
     public String path() {
         if (isSlru()) {
             return Slru.path(this);
@@ -105,7 +108,7 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
         return !isSlru() && Integer.compareUnsigned(relation, FIRST_USER_RELATION) < 0;
     }
 
-    /** What an unlogged relation has, and no other. */
+    /** Returns the relation's init fork, which only an unlogged relation has. */
     public RelationFile initFork() {
         return new RelationFile(database, relation, Fork.INIT, 0);
     }
@@ -114,7 +117,7 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
         return (fork.number << 24) | segment;
     }
 
-    /** In the order of the presence map. */
+    /** Orders files as the presence map does. */
     @Override
     public int compareTo(RelationFile other) {
         int order = Integer.compareUnsigned(database, other.database);

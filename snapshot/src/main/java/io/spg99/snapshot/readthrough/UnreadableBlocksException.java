@@ -2,7 +2,7 @@ package io.spg99.snapshot.readthrough;
 
 import java.io.IOException;
 
-/** Blocks that cannot be had, and asking again would not help: what is stored is damaged. */
+/** The stored blocks are damaged, so a retry would not help. */
 public final class UnreadableBlocksException extends IOException {
 
     private static final long serialVersionUID = 1;

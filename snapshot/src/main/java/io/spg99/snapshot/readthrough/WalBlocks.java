@@ -15,8 +15,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which blocks redo of some WAL will read: those that its records name, but for those that they bring whole or make anew. For reading
- * ahead only: PostgreSQL alone knows what redo does, and reads maps and other pages that no record names.
+ * Finds the blocks that redo of some WAL will read. These are the blocks that its records name, except those that a
+ * record supplies whole or initializes. The result is only for read-ahead, because redo also reads maps and other pages
+ * that no record names.
  */
 public final class WalBlocks {
 
@@ -28,20 +29,20 @@ public final class WalBlocks {
 
     private static final int GLOBAL_TABLESPACE = 1664;
 
-    /** Of resource manager 0: what follows in the segment is no WAL. */
+    /** XLOG_SWITCH, of resource manager 0. The rest of the segment after such a record is not WAL. */
     private static final int SWITCH = 0x40;
 
     /**
      * Blocks of one file.
      *
-     * @param read  by redo
-     * @param given whole by a record, before redo could read them
+     * @param read the blocks that redo reads
+     * @param given the blocks that a record supplies whole before redo would read them
      */
     private record Named(BitSet read, BitSet given) {}
 
     private final SortedMap<RelationFile, Named> found = new TreeMap<>();
 
-    /** The last one looked up: records name the same few relations again and again. */
+    /** Caches the last lookup, because records name the same few relations again and again. */
     private RelationFile lastFile = new RelationFile(0, 0, RelationFile.Fork.MAIN, 0);
 
     private Named lastBlocks = new Named(new BitSet(), new BitSet());
@@ -49,15 +50,15 @@ public final class WalBlocks {
     private WalBlocks() {}
 
     /**
-     * Reads records from {@code from}, where one begins, up to the directory's end, or to the first that is none. Takes the memory of three
-     * segments, and a bit for each block of the files that are named.
+     * Reads the records from {@code from}, where one begins, up to the directory's end or the first invalid record. It
+     * takes the memory of three segments, and a bit for each block of the files that are named.
      *
      * @return block numbers within each file
      */
     public static SortedMap<RelationFile, BitSet> read(PgWalDirectory wal, Lsn from) throws IOException {
         WalBlocks blocks = new WalBlocks();
         int segmentSize = wal.segmentSize();
-        // What is read and not used up yet: it begins with a record.
+        // This holds the bytes that were read and not consumed yet. It begins with a record.
         ByteBuffer records = ByteBuffer.allocate(2 * segmentSize).order(ByteOrder.LITTLE_ENDIAN);
         ByteBuffer pages = ByteBuffer.allocate(segmentSize);
         Lsn at = from;
@@ -104,7 +105,7 @@ public final class WalBlocks {
         }
     }
 
-    /** Headers of pages are multiples of 8 long, so records begin at multiples of 8 without them, too. */
+    /** The length of a page header is a multiple of 8, so records still begin at multiples of 8 without the headers. */
     private boolean takeAll(ByteBuffer records) {
         while (records.remaining() >= RECORD_HEADER) {
             int begin = records.position();

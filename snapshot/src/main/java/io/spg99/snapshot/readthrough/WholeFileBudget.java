@@ -19,11 +19,11 @@ public final class WholeFileBudget {
 
     private static final long NOBODY = 0;
 
-    /** What else the node does. */
+    /** The other load on the node. */
     public enum Use {
         /** At most one database is in use. */
         ALONE,
-        /** Several are, so whole files get a quarter of the CPUs, and at least one. */
+        /** Several databases are in use, so whole files get a quarter of the CPUs, and at least one. */
         SHARED,
         /** A server is starting or waits for its start, so whole files get nothing. */
         STARTING

@@ -1,7 +1,7 @@
 /**
- * Read-through: a data directory whose relation files are filled in block by block as PostgreSQL reads them. The presence
- * map, the agent that the preloaded library asks, the port to whatever has the blocks. Knows nothing of snapshots, of
- * generations or of how PostgreSQL is started.
+ * This package implements read-through, which fills the relation files of a data directory block by block as PostgreSQL
+ * reads them. It has the presence map, the agent that answers the preloaded library, the eviction of blocks, and the
+ * port to their source. It knows nothing about snapshots, generations or how PostgreSQL is started.
  */
 @NullMarked
 package io.spg99.snapshot.readthrough;

@@ -31,7 +31,10 @@ import java.util.TreeSet;
  */
 public final class HistoryChecker {
 
-    /** Beside a running platform, objects go between two requests. A finding counts if it is made this often. */
+    /**
+     * Beside a running platform, objects can vanish between two requests. So a finding counts only if it is made this
+     * often.
+     */
     private static final int LOOKS = 3;
 
     /** What a database has asked to keep of a timeline. */

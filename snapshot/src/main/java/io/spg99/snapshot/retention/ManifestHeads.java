@@ -31,7 +31,7 @@ public final class ManifestHeads {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManifestHeads.class);
 
-    /** References to objects that are remembered, for all timelines. Most are shared, and take four bytes. */
+    /** The most references to objects that are remembered, for all timelines. Most are shared, and take four bytes. */
     private static final long CAPACITY = 2_000_000;
 
     /** What a remembered manifest costs besides its objects, in references. */

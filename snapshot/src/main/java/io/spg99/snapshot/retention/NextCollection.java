@@ -51,7 +51,7 @@ public final class NextCollection {
         againMillis = Math.min(againMillis, millis);
     }
 
-    /** Something is kept for a reason that may end at any time. */
+    /** Makes the next collection due soon, because something is kept for a reason that may end at any time. */
     public void poll() {
         pollSince(nowMillis);
     }

@@ -66,7 +66,7 @@ public record ObjectUser(TimelineId timeline, String manifest) {
         return read(objects, ofObjectsOf(objects, StoredLayer.ownerOf(key)).getOrDefault(key, List.of()));
     }
 
-    /** Blocks. */
+    /** Reads the manifests of these users. Blocks. */
     public static List<Manifest> read(ObjectStore objects, Collection<ObjectUser> users) throws IOException {
         List<Manifest> manifests = new ArrayList<>();
         for (ObjectUser user : users) {
@@ -75,7 +75,7 @@ public record ObjectUser(TimelineId timeline, String manifest) {
         return manifests;
     }
 
-    /** Blocks. The result is empty if a collector has deleted the manifest since it was listed. */
+    /** Reads this user's manifest. The result is empty if a collector has deleted it since it was listed. Blocks. */
     public Optional<Manifest> read(ObjectStore objects) throws IOException {
         try {
             return Optional.of(new SnapshotStore(objects, timeline).read(manifest));

@@ -19,7 +19,7 @@ public final class PointCosts {
 
     private PointCosts() {}
 
-    /** Blocks. A layer that several points share counts for each of them. */
+    /** Returns the bytes for each restore point. A layer that several points share counts for each of them. Blocks. */
     public static Map<TimelineId, Long> of(ObjectStore objects, TimelineId current, List<TimelineId> points)
             throws IOException {
         Set<StoredObject> live = Set.copyOf(newestObjects(objects, current));

@@ -297,7 +297,7 @@ public final class SealProtocol {
         };
     }
 
-    /** For an origin that has not won and never will. */
+    /** Deletes the layers of an origin that has not won and never will. */
     private void deleteLayers(Origin lost) throws IOException {
         for (StoredObject object : snapshots.objectsOf(lost.first())) {
             if (snapshots.owns(object.key())) {

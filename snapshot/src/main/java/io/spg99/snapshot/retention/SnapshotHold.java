@@ -40,7 +40,7 @@ public final class SnapshotHold {
     }
 
     /**
-     * Blocks. Returns empty if the snapshot has been deleted, so that the caller must choose another.
+     * Takes a hold. Returns empty if the snapshot has been deleted, and the caller must then choose another. Blocks.
      *
      * @param reader a random number, which is new for each call
      */
@@ -55,7 +55,7 @@ public final class SnapshotHold {
         return Optional.empty();
     }
 
-    /** Blocks. Returns false if the hold is lost, so that the caller must stop reading. */
+    /** Renews the hold. Returns false if it is lost, and the caller must then stop reading. Blocks. */
     public synchronized boolean renew() throws IOException {
         if (isExpired()) {
             return false;
@@ -85,7 +85,7 @@ public final class SnapshotHold {
         return !clock.instant().isBefore(until);
     }
 
-    /** Blocks. If it fails, the hold expires. */
+    /** Releases the hold. If this fails, the hold expires later. Blocks. */
     public synchronized void release() throws IOException {
         until = Instant.MIN;
         deleteAllBut(0);

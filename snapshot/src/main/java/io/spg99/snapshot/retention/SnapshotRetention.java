@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 public final class SnapshotRetention {
 
-    /** Requests at once, which is also what an object store makes for one call. */
+    /** The most requests that run at once. An object store makes the same number for one call. */
     public static final int PARALLEL = 32;
 
     /** No snapshot or seal takes this long from beginning a layer to publishing its manifest. */

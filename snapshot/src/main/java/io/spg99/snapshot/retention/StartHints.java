@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Shutdown states, start objects and prewarm lists. Their writers delete the older ones, unless they crash. */
+/**
+ * Finds outdated shutdown states, start objects and prewarm lists. Their writers delete the older ones, unless they
+ * crash.
+ */
 final class StartHints {
 
     private StartHints() {}

@@ -12,12 +12,12 @@ import java.util.Properties;
 import org.postgresql.Driver;
 
 /**
- * Sessions of the agent, over a server's Unix socket. Whatever an owner has set for a database or for everybody does not hold in
- * them: a setting of the startup packet comes before those.
+ * Opens the agent's sessions over a server's Unix socket. Settings that an owner has made for a database or for all
+ * roles do not apply in them, because the settings of the startup packet take precedence.
  */
 public final class AgentSession {
 
-    /** PostgreSQL's superuser; local connections only. */
+    /** The name of PostgreSQL's superuser, which can only connect locally. */
     public static final String SUPERUSER = "spg99_agent";
 
     /** The superuser's own database. No user's database can have this name. */
@@ -34,7 +34,10 @@ public final class AgentSession {
     /** The limit of a statement whose time depends on the data, such as a checkpoint. */
     public static final Duration WORK_LIMIT = Duration.ofMinutes(10);
 
-    /** Event triggers would run the owner's functions with a superuser's rights; libraries may be missing; the rest ends or hinders sessions. */
+    /**
+     * These settings override the owner's. Event triggers would run the owner's functions with a superuser's rights,
+     * and preloaded libraries may be missing. The other settings could end or hinder a session.
+     */
     private static final String OWN_SETTINGS = String.join(
             " ",
             "-c event_triggers=off",
@@ -55,7 +58,7 @@ public final class AgentSession {
             "-c default_transaction_deferrable=off",
             "-c default_transaction_isolation=read\\ committed",
             "-c default_tablespace=",
-            // What goes wrong here is told by the agent; the server's log is the tenant's.
+            // The agent reports its own errors, and the server's log belongs to the tenant.
             "-c log_min_messages=panic",
             "-c log_min_duration_statement=-1",
             "-c pg_stat_statements.track=none",
@@ -88,7 +91,7 @@ public final class AgentSession {
         properties.setProperty("sslmode", "disable");
         properties.setProperty("gssEncMode", "disable");
         properties.setProperty("ApplicationName", APPLICATION);
-        // Fewer round trips: all is in the startup packet, and nothing is prepared.
+        // These properties save round trips: all settings go into the startup packet, and no statement is prepared.
         properties.setProperty("assumeMinServerVersion", "17");
         properties.setProperty("preferQueryMode", "simple");
         properties.setProperty("options", settings(options));

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** The objects of a database that an upgrade or a change of build affects, and the sentences that tell a user so. */
 public record BuildEffects(List<Found> all) {
 
-    /** The last one that is listed counts those that are left out. */
+    /** The most objects that are listed of one kind. The last entry counts those that are left out. */
     private static final int MOST_OF_A_KIND = 10;
 
     private static final int MOST_INDEXES = 50;

@@ -34,7 +34,7 @@ public record RoleLogin(String role, String verifier, Optional<Long> validUntil)
         return hasMarks(agent) ? SELECT + "AND oid NOT IN (SELECT role FROM " + MARKS + " WHERE id <> '') " : SELECT;
     }
 
-    /** Blocks. */
+    /** Returns whether the table {@link #MARKS} exists. Blocks. */
     public static boolean hasMarks(Connection agent) throws SQLException {
         return !AgentStatements.column(agent, "SELECT 1 WHERE to_regclass('" + MARKS + "') IS NOT NULL")
                 .isEmpty();

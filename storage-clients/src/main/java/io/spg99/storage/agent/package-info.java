@@ -1,4 +1,7 @@
-/** The superuser's sessions in a tenant's PostgreSQL server, which computes and seals open. */
+/**
+ * This package has the superuser's sessions in a tenant's PostgreSQL server, and the statements and rules that both
+ * writers and seals apply there.
+ */
 @NullMarked
 package io.spg99.storage.agent;
 

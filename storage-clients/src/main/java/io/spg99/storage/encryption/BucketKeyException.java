@@ -3,7 +3,10 @@ package io.spg99.storage.encryption;
 import java.io.IOException;
 import java.util.List;
 
-/** The keys of this process do not fit the store. Like any other outage, that says nothing about an object. */
+/**
+ * The keys of this process do not match the store. Like any other outage, this says nothing about the state of an
+ * object.
+ */
 public final class BucketKeyException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** The file of {@code spg99 bucket-key}. All methods block. Thread-safe. */
 public final class BucketKeyFile implements KeySource {
 
-    /** The most keys take a third of this. */
+    /** A file with the maximum number of keys takes a third of this size. */
     private static final int MOST_BYTES = 1 << 17;
 
     private static final String COPY_IT =

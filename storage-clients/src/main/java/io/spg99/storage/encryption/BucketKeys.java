@@ -69,7 +69,7 @@ public final class BucketKeys {
         this.fingerprintsById = Map.copyOf(byId);
     }
 
-    /** Tink's ID would not do: a file with a wrong bit in a key would pass for the right one. */
+    /** Tink's key ID is not enough, because a key with a flipped bit would have the same ID as the right one. */
     @AccessesPartialKey
     private static String fingerprint(KeysetHandle.Entry entry) throws GeneralSecurityException {
         if (!(entry.getKey() instanceof XAesGcmKey key)
@@ -122,7 +122,7 @@ public final class BucketKeys {
         }
     }
 
-    /** In the order in which the keys were added. */
+    /** Returns the fingerprints in the order in which the keys were added. */
     public List<String> fingerprints() {
         return fingerprints;
     }

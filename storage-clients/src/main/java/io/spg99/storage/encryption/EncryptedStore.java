@@ -89,7 +89,7 @@ public final class EncryptedStore implements CheckedStore {
         return markers.held();
     }
 
-    /** Also the calls that need no key fail without it, so that such a process deletes nothing. */
+    /** Even calls that need no key fail if the keys do not fit, so that such a process deletes nothing. */
     private ObjectStore checked() throws IOException {
         markers.keys();
         return next;
@@ -171,7 +171,7 @@ public final class EncryptedStore implements CheckedStore {
         if (stored.length == 0 && first > 0) {
             return stored;
         }
-        // Fewer bytes than wanted include the last segment, or should.
+        // A result that is shorter than requested includes the last segment, unless the object is damaged.
         int segments = Math.min(wanted, stored.length / EncryptedSegments.STORED + 1);
         byte[] result = new byte[Math.min(range.length(), segments * EncryptedSegments.PLAIN)];
         int skipped = (int) (range.offset() % EncryptedSegments.PLAIN);

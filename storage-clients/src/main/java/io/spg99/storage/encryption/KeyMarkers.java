@@ -55,7 +55,7 @@ final class KeyMarkers {
     private final KeySource source;
     private final boolean mayWrite;
 
-    /** Has null before the first check, and after a refusal. */
+    /** Holds null before the first check, and after a refusal. */
     private final AtomicReference<@Nullable Fit> fit = new AtomicReference<>();
 
     private volatile Optional<BucketKeyException> refusal = Optional.empty();

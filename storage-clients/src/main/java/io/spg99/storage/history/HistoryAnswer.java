@@ -29,7 +29,7 @@ public sealed interface HistoryAnswer extends StorageMessage {
 
     record Archived() implements HistoryAnswer {}
 
-    /** The end of a seal. */
+    /** The final answer to a request for a seal. */
     sealed interface OfSeal extends HistoryAnswer {}
 
     record SealMade(Sealed sealed) implements OfSeal {}

@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public record NotableCommit(Instant at, Lsn before, String role, List<Change> changes, int omittedChanges) {
 
-    /** The cluster drops messages over 256 KiB. */
+    /** The limit of a list of commits, because the cluster drops messages over 256 KiB. */
     private static final int MOST_MESSAGE_BYTES = 128 << 10;
 
     /** What JSON adds to the names of a commit or a change. */

@@ -1,4 +1,7 @@
-/** What Database actors and Pageservers say to each other about archives, seals and the retention of history. */
+/**
+ * This package has the protocol and the client of the Pageservers' history service. Database actors use it for
+ * archives, seals, integrity checks and the retention of history.
+ */
 @NullMarked
 package io.spg99.storage.history;
 

@@ -54,13 +54,13 @@ public record Damage(
 
     /** What cannot be used while the damage lasts, the worst first. */
     public enum Effect {
-        /** A part of the current contents. */
+        /** A part of the current contents cannot be read. */
         DATA,
         /** The database works, but a recovery from the bucket would lose commits. */
         BACKUP,
-        /** Earlier moments of the database. */
+        /** Earlier moments of the database cannot be restored. */
         HISTORY,
-        /** Nothing, because the object is a copy, has a copy or only saves time. */
+        /** Nothing is affected, because the object is a copy, has a copy or only saves time. */
         NONE;
 
         @JsonValue

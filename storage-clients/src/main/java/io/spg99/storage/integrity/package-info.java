@@ -1,4 +1,4 @@
-/** What a check of the objects of a database is asked, and what it reports. */
+/** This package has the inputs and the report of an integrity check of a database's objects. */
 @NullMarked
 package io.spg99.storage.integrity;
 

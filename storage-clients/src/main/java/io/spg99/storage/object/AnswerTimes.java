@@ -14,7 +14,10 @@ final class AnswerTimes {
     /** One in this many answers may be slow without making the wait longer. */
     private static final int OUTLIERS = 8;
 
-    /** For the first request, which also loads classes and connects, and for a body, whose stall ends its request. */
+    /**
+     * This factor lengthens the wait for the first request, which also loads classes and connects. It also lengthens
+     * the wait for a body, because a stalled body ends its request.
+     */
     private static final int CAUTION = 5;
 
     private final long leastNanos;

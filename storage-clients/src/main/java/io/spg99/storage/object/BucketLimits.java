@@ -9,8 +9,8 @@ import software.amazon.awssdk.retries.api.RetryStrategy;
 /**
  * How long and how often a call to a bucket is tried.
  *
- * @param attempt for one attempt, beside the time for what is sent, and for a wait for the next bytes
- * @param call for a call with all its attempts, beside the time for what is sent
+ * @param attempt the limit of one attempt, plus the time for its upload. It also limits a wait for the next bytes
+ * @param call the limit of a call with all its attempts, plus the time for its upload
  * @param leastWait a request without an answer is sent again no sooner than this; see {@link AnswerTimes}
  */
 record BucketLimits(Duration attempt, Duration call, int attempts, Duration leastWait) {
@@ -19,13 +19,18 @@ record BucketLimits(Duration attempt, Duration call, int attempts, Duration leas
     static final BucketLimits DEFAULT =
             new BucketLimits(Duration.ofSeconds(30), Duration.ofMinutes(2), 8, Duration.ofMillis(200));
 
-    /** The first pause. Each further one is twice as long, and each is shortened by up to a half at random. */
+    /**
+     * The first pause after a failure. Each further one is twice as long, and each is shortened by up to a half at
+     * random.
+     */
     private static final Duration AFTER_FAILURE = Duration.ofMillis(10);
 
-    /** The same after throttling. Seven pauses take 3 to 6 s, which is less than a branch waits for an upload. */
+    /**
+     * The first pause after throttling. Seven pauses take 3 to 6 s, which is less than a branch waits for an upload.
+     */
     private static final Duration AFTER_THROTTLING = Duration.ofMillis(50);
 
-    /** With few attempts, so that the server's error is reported before the time is up. */
+    /** Returns limits with few attempts, so that the server's error is reported before the time is up. */
     static BucketLimits ofProbe(Duration limit) {
         return new BucketLimits(limit, limit, 4, DEFAULT.leastWait());
     }

@@ -16,7 +16,9 @@ final class ConditionalWriteCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConditionalWriteCheck.class);
 
-    /** Between checks that fail although other puts succeed, as with credentials that exclude {@code probe/}. */
+    /**
+     * The pause between checks that fail although other puts succeed, as with credentials that exclude {@code probe/}.
+     */
     private static final Duration CHECK_AGAIN = Duration.ofMinutes(1);
 
     /** The requests of a check. A put returns false if the server refuses it because the object is there. */

@@ -28,7 +28,7 @@ final class HedgedRequest implements ExecutableHttpRequest {
 
     private static final Logger LOG = LoggerFactory.getLogger(HedgedRequest.class);
 
-    /** Is added to a response if the server may have got the request more than once. */
+    /** This header is added to a response if the server may have got the request more than once. */
     private static final String REPEATED = "spg99-repeated";
 
     private static final int TOO_MANY_REQUESTS = 429;
@@ -138,7 +138,7 @@ final class HedgedRequest implements ExecutableHttpRequest {
         }
     }
 
-    /** A copy may be refused for being one too many, while the original still succeeds. */
+    /** The server may throttle a copy, while the original still succeeds. */
     private static boolean isFinal(int status) {
         return status < SERVER_ERRORS && status != TOO_MANY_REQUESTS && status != S3ObjectStore.CONFLICT;
     }

@@ -34,9 +34,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Object storage in a local directory. An object is written and synced under a temporary name and then linked to its
- * own, which fails if that exists: no reader ever sees a part of an object, only a repair replaces one. What a killed
- * process was writing is found by its lock, which went with the process, and removed by the next one.
+ * Object storage in a local directory. An object is written and synced under a temporary name, and then linked to its
+ * own name, which fails if that name exists. So no reader sees a partial object, and only a repair replaces one. A
+ * writer locks its temporary file, so the next process recognizes and removes the files of a killed one.
  */
 public final class LocalObjectStore implements ObjectStore {
 
@@ -100,7 +100,7 @@ public final class LocalObjectStore implements ObjectStore {
                     Files.delete(file);
                 }
             } catch (NoSuchFileException | OverlappingFileLockException e) {
-                // being written, or just finished
+                // The file is being written, or has just been finished.
             }
         }
     }
@@ -154,7 +154,7 @@ public final class LocalObjectStore implements ObjectStore {
         }
     }
 
-    /** A directory may be removed, being empty, between its making and its use: then once more. */
+    /** Tries again if an empty directory is removed between its creation and its use. */
     private static boolean publish(Path target, Path directory, Path file, boolean replaces) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
@@ -163,11 +163,12 @@ public final class LocalObjectStore implements ObjectStore {
                     Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
                 }
                 boolean created = replaces || link(target, file);
-                // Also when somebody else was first: what we say exists must be durable.
+                // Sync even if another caller has stored the object first, because an object that is reported to exist
+                // must be durable.
                 DurableFiles.sync(directory);
                 return created;
             } catch (NoSuchFileException | FileAlreadyExistsException e) {
-                // The second one is for a directory that another caller made and that is gone again.
+                // FileAlreadyExistsException means that another caller has created a directory, which is gone again.
                 if (attempt == ATTEMPTS) {
                     throw e;
                 }
@@ -358,7 +359,7 @@ public final class LocalObjectStore implements ObjectStore {
         }
     }
 
-    /** Also directories without objects, which a killed process may have made. */
+    /** Also deletes directories without objects, which a killed process may have created. */
     @Override
     public void deleteAll(String prefix) throws IOException {
         if (!prefix.endsWith("/")) {
@@ -381,14 +382,14 @@ public final class LocalObjectStore implements ObjectStore {
         }
     }
 
-    /** Directories are no objects: nothing is left of those that hold none. */
+    /** Removes empty directories, because object storage has no directories. */
     private void removeIfEmpty(Path directory) throws IOException {
         try {
             for (Path empty = directory; !empty.equals(root); empty = parent(empty)) {
                 Files.deleteIfExists(empty);
             }
         } catch (DirectoryNotEmptyException e) {
-            return; // somebody else's objects
+            return; // The directory still has other objects.
         }
     }
 

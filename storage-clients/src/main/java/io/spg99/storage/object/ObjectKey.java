@@ -1,6 +1,6 @@
 package io.spg99.storage.object;
 
-/** The form that names of objects have, whatever stores them. */
+/** Checks the form of object keys, which is the same for all stores. */
 final class ObjectKey {
 
     private static final int LONGEST = 900;

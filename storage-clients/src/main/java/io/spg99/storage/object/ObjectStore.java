@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Object storage. Keys are {@code /}-separated words of {@code [A-Za-z0-9._-]}, none of
- * which begins with a dot. All methods block; callers bring their
- * own threads. A name is written once; what exists is complete and durable.
+ * Object storage. Keys are {@code /}-separated words of {@code [A-Za-z0-9._-]}, none of which begins with a dot. All
+ * methods block; callers bring their own threads. Each key is written only once, and an object that exists is complete
+ * and durable.
  */
 public interface ObjectStore {
 
@@ -92,7 +92,7 @@ public interface ObjectStore {
 
     boolean exists(String key) throws IOException;
 
-    /** Names that begin with {@code prefix}, sorted. */
+    /** Returns the keys that begin with {@code prefix}, sorted. */
     List<String> list(String prefix) throws IOException;
 
     /** Like {@link #list}, with lengths and times. It leaves out what another program has stored under an invalid key. */
@@ -120,7 +120,7 @@ public interface ObjectStore {
                 .toList();
     }
 
-    /** Bytes of all objects whose names begin with {@code prefix}. */
+    /** Returns the total size of the objects whose keys begin with {@code prefix}. */
     long size(String prefix) throws IOException;
 
     /** Deletes an object; one that does not exist is no error. */

@@ -2,7 +2,7 @@ package io.spg99.storage.object;
 
 import java.time.Duration;
 
-/** Is told of each HTTP request to a bucket, including retries. Any thread may call it, and it must not block. */
+/** An observer of each HTTP request to a bucket, including retries. Any thread may call it, and it must not block. */
 @FunctionalInterface
 public interface RequestObserver {
 

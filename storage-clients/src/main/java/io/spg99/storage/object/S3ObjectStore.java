@@ -50,24 +50,27 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * Object storage in a bucket. Needs a server that honours {@code If-None-Match: *} on writing, or Google's header
- * for the same ({@link GoogleStorage}): that is what keeps a name from being written twice. The client repeats what fails
- * for a passing reason, and waits longer each time. A repeated put may find the object that it has written itself, and
- * recognises it by a random ID in its metadata.
+ * Object storage in a bucket. The server must honour {@code If-None-Match: *} on writes, or Google's equivalent header
+ * ({@link GoogleStorage}), because that keeps a key from being written twice. The client retries transient failures
+ * with backoff. A repeated put may find the object that it has written itself, and recognises it by a random ID in its
+ * metadata.
  */
 public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(S3ObjectStore.class);
 
-    /** Larger files go in parts of this size, or more, each of which can be repeated alone; S3 asks for 5 MB at least. */
+    /**
+     * Larger files are uploaded in parts of at least this size, and each part can be retried alone. S3 requires at
+     * least 5 MB.
+     */
     static final int PART = 16 << 20;
 
-    /** That is all S3 takes for one object. */
+    /** S3 accepts no more parts for one object. */
     private static final int MOST_PARTS = 10_000;
 
     private static final int MEGABYTE = 1 << 20;
 
-    /** Bytes a second that an uplink must carry: what is sent has that much more time than what is asked. */
+    /** An upload's timeout grows with its size, at this rate in bytes per second. */
     private static final long SLOWEST = 64 * 1024;
 
     /** One call reads or deletes with this many requests at once. */
@@ -76,16 +79,16 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /** One put sends this many parts at once. */
     private static final int PARALLEL_PARTS = 8;
 
-    /** A call has the time to send its body this often. */
+    /** A call's timeout allows it to send its body this many times. */
     private static final int SENDINGS = 5;
 
-    /** Attempts of a put that meets another one's. */
+    /** The most attempts of a put that conflicts with another client's put. */
     private static final int CONFLICT_ATTEMPTS = 5;
 
-    /** For each call of a {@link ConditionalWriteCheck}, which is repeated later if nobody answers. */
+    /** The time limit for each call of a {@link ConditionalWriteCheck}, which is repeated later if nobody answers. */
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(10);
 
-    /** Before the second attempt of a put that met another one's; twice as long before each further one. */
+    /** The pause before the second attempt of a conflicting put. It doubles with each further attempt. */
     private static final Duration CONFLICT_PAUSE = Duration.ofMillis(200);
 
     /** The range of a request that only asks whether an object exists. */
@@ -103,7 +106,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     private final S3Client client;
 
-    /** For what is sent: the answer comes when the last byte has arrived, long after the system has taken it from us. */
+    /**
+     * The client for uploads. Their answer comes only when the last byte has arrived, which can be long after the
+     * kernel has accepted that byte.
+     */
     private final S3Client sender;
 
     private final List<BucketConnections> pools;
@@ -152,7 +158,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .region(Region.of(settings.region()))
                 .credentialsProvider(credentials)
                 .serviceConfiguration(S3Configuration.builder()
-                        // It costs a round trip, and not every server answers it.
+                        // "Expect: 100-continue" costs a round trip, and not every server answers it.
                         .expectContinueEnabled(false)
                         // Google and Cloudflare R2 do not decode a body that is signed in chunks.
                         .chunkedEncodingEnabled(false)
@@ -311,8 +317,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     /**
-     * Only 412 says that the object is there. 409 says that somebody else was at this name, who need not have succeeded: all is
-     * tried again then, from its beginning.
+     * Only status 412 means that the object exists. Status 409 means that another client was writing the same key, and
+     * may have failed. The whole put is then repeated.
      */
     private boolean putUnlessThere(String name, Attempt attempt) throws IOException {
         String id = UUID.randomUUID().toString();
@@ -340,7 +346,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 || HedgedRequest.wasRepeated(refusal.awsErrorDetails().sdkHttpResponse());
     }
 
-    /** The content cannot tell, because two callers may write the same bytes, and only one may win. */
+    /**
+     * Compares the put's ID and not the content, because two callers may write the same bytes, and only one may win.
+     */
     private boolean wasWrittenBy(String name, String id) {
         try {
             HeadObjectResponse head =
@@ -413,7 +421,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
 
-    /** Whole megabytes. */
+    /** Returns a size in whole megabytes. */
     static int partSize(long size) {
         long least = (size + MOST_PARTS - 1) / MOST_PARTS;
         return Math.toIntExact(Math.max(PART, (least + MEGABYTE - 1) / MEGABYTE * MEGABYTE));
@@ -424,8 +432,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             client.abortMultipartUpload(
                     request -> request.bucket(bucket).key(name).uploadId(upload));
         } catch (SdkException e) {
-            // A rule of the bucket removes it (docs/operations/object-storage.md).
-            // The first failure is the one to report.
+            // A lifecycle rule of the bucket removes the incomplete upload (docs/operations/object-storage.md). The
+            // first failure is the one to report.
             reason.addSuppressed(e);
         }
     }
@@ -611,7 +619,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    /** With a request for each object, because not every server has S3's request that deletes many. */
+    /** Sends one request for each object, because not every server has S3's request that deletes many. */
     @Override
     public void deleteAll(String start) throws IOException {
         Parallel.map(list(start), PARALLEL_REQUESTS, key -> {

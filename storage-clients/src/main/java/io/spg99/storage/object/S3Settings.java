@@ -8,11 +8,12 @@ import java.util.Optional;
 /**
  * A bucket of S3, or of a server that speaks its protocol.
  *
- * @param endpoint    of another server than Amazon's; addressed by path, {@code <endpoint>/<bucket>/<key>}
- * @param prefix      of all keys, without a slash at its end; empty for none
- * @param credentials looked for where AWS's tools look for them if not given
- * @param caFile      PEM certificates that the server is verified with, instead of those of the Java runtime
- * @param encryption  what each write asks the server for; empty for the bucket's default
+ * @param endpoint the URL of a server other than Amazon's, which is addressed by path:
+ *     {@code <endpoint>/<bucket>/<key>}
+ * @param prefix of all keys, without a slash at its end; empty for none
+ * @param credentials if empty, they are looked up as AWS's tools do
+ * @param caFile PEM certificates that the server is verified with, instead of those of the Java runtime
+ * @param encryption what each write asks the server for; empty for the bucket's default
  */
 public record S3Settings(
         Optional<URI> endpoint,
@@ -50,7 +51,7 @@ public record S3Settings(
     /**
      * An access key.
      *
-     * @param sessionToken of a key that is valid for some time
+     * @param sessionToken present for a temporary key
      */
     public record Credentials(String accessKey, String secretKey, Optional<String> sessionToken) {
 

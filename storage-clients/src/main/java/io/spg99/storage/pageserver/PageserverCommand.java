@@ -11,8 +11,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The control conversation with a Pageserver, which knows of a timeline only what it is told here and what is in object
- * storage.
+ * The control protocol of a Pageserver. A Pageserver knows a timeline only from these messages and from object storage.
  *
  * <pre>
  * while a writer runs, and after it   Advance -> Snapshot, when there is one that is new to the asker
@@ -25,17 +24,18 @@ public sealed interface PageserverCommand extends StorageMessage {
     TimelineId timeline();
 
     /**
-     * The timeline's WAL goes on to {@code end} now; it may be time for a snapshot.
+     * Reports that the timeline's WAL now reaches {@code end}, so a snapshot may be due.
      *
-     * @param image   key of the timeline's base image
+     * @param image key of the timeline's base image
      * @param history lineage up to {@code end}
-     * @param end     two Safekeepers have it up to here
-     * @param sources Safekeepers that serve it
-     * @param over    the generation that wrote it has ended, or a later one began there: no more will follow soon
-     * @param booting a generation is starting, for which clients wait: what is due can wait too, until this is told again
+     * @param end two Safekeepers have the WAL up to here
+     * @param sources Safekeepers that serve the WAL
+     * @param over the generation that wrote this WAL has ended, or a later one began at its end, so no more will follow
+     *     soon
+     * @param booting clients are waiting for a generation to start, so a due snapshot can wait for the next message
      * @param snapshot the end of the newest snapshot that the sender knows of
      * @param checkpoint where the writer's last checkpoint record begins, which may be after {@code end}. It is present
-     *                if the writer follows a {@link SnapshotPlan}. Other writers make many checkpoints
+     *     if the writer follows a {@link SnapshotPlan}. Other writers make many checkpoints
      * @param tenant the name of the database's tenant, because tenants take turns
      */
     record Advance(
@@ -62,7 +62,7 @@ public sealed interface PageserverCommand extends StorageMessage {
         }
     }
 
-    /** Nothing more is written for this timeline once it is answered: its objects may be deleted. */
+    /** After the answer, the Pageserver writes nothing more for this timeline, so its objects may be deleted. */
     record Forget(TimelineId timeline, ActorRef<PageserverReply> replyTo) implements PageserverCommand {}
 
     /** What a Pageserver's own children tell it. It never travels between nodes. */

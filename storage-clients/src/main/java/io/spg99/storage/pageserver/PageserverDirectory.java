@@ -5,11 +5,14 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Port: which Pageserver looks after a timeline now. That two of them do for a moment harms nothing. */
+/**
+ * The port that says which Pageserver is responsible for a timeline now. It is harmless if two are responsible for a
+ * moment.
+ */
 @FunctionalInterface
 public interface PageserverDirectory {
 
-    /** Empty if none can be reached. */
+    /** Returns empty if no Pageserver can be reached. */
     Optional<ActorRef<PageserverCommand>> of(TimelineId timeline);
 
     /** Returns false for a node whose older version must not work on any timeline's history. */

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
- * The Pageservers that the receptionist knows; timelines are spread over them. One instance serves a whole node: spawn
+ * Spreads the timelines over the Pageservers that the receptionist knows. One instance serves a whole node: spawn
  * {@link #follow} once, for as long as the node lives.
  */
 public final class ReceptionistPageservers implements PageserverDirectory {
@@ -23,7 +23,10 @@ public final class ReceptionistPageservers implements PageserverDirectory {
     public static final ServiceKey<PageserverCommand> KEY =
             WireNames.serviceKey(PageserverCommand.class, "spg99-pageserver");
 
-    /** @param name with the node's address, which a reference to a local actor lacks: all nodes must choose alike */
+    /**
+     * @param name includes the node's address, which a reference to a local actor lacks, because all nodes must choose
+     *     alike
+     */
     private record Named(ActorRef<PageserverCommand> actor, String name) {}
 
     private volatile List<Named> reachable = List.of();

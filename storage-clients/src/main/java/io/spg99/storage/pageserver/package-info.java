@@ -1,4 +1,7 @@
-/** The control conversation with Pageservers, and how to find them. */
+/**
+ * This package has the control protocol of the Pageservers, and finds the Pageserver of a timeline. It also estimates
+ * what a replay of WAL costs.
+ */
 @NullMarked
 package io.spg99.storage.pageserver;
 

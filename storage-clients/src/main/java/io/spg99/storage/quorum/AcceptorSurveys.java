@@ -21,7 +21,7 @@ final class AcceptorSurveys {
     private final Proposer proposer;
     private final Map<SafekeeperId, Standstill> behind = new HashMap<>();
 
-    /** What the owner was last told. */
+    /** The missing acceptors that were last reported to the owner. */
     private List<SafekeeperId> missing = List.of();
 
     AcceptorSurveys(Proposer proposer) {

@@ -113,7 +113,7 @@ record Confirmations(
                 (positions, failure) -> new Heard(request, round, wanted, positions == null ? List.of() : positions));
     }
 
-    /** Any thread may call it. */
+    /** Asks all Safekeepers for their positions. Any thread may call it. */
     private CompletionStage<List<SafekeeperReply.Position>> askAll() {
         return askAll(ANSWER_LIMIT);
     }

@@ -77,7 +77,7 @@ final class FollowPhase {
 
     void onHorizon(QuorumCommand.Horizon told) {
         proposer.raiseHorizon(told.horizon().segmentStart(proposer.base.segmentSize()));
-        // Also without a writer, so that a sleeping database keeps no WAL that its newest snapshot covers.
+        // Trim even without a writer, so that a sleeping database keeps no WAL that its newest snapshot covers.
         if (proposer.isWatching()
                 || proposer.phase() == ProposerPhase.RELEASED
                 || proposer.phase() == ProposerPhase.PREPARED) {

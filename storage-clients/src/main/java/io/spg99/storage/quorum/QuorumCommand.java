@@ -15,38 +15,39 @@ public sealed interface QuorumCommand {
      * Obtains the promise for {@code generation} from two Safekeepers, chooses the end of the timeline and establishes it
      * on two of them. Answer: {@link QuorumReply.Prepared}, Superseded or Unavailable.
      *
-     * @param owner hears of the choice, if it is one that needs no more than to be established
+     * @param owner is told of the choice early, if a quorum already has all of the chosen WAL
      * @param first no lower number was ever used on this timeline
      */
     record Prepare(int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner, boolean first)
             implements QuorumCommand {}
 
     /**
-     * Brings the timeline to all three Safekeepers while nobody writes to it. Takes {@code generation} as {@link Prepare} does, and no
-     * writer ever has that number. Answer: {@link QuorumReply.Whole} once each of them has everything and a vote, Superseded or
-     * Unavailable.
+     * Copies the timeline to all three Safekeepers while it has no writer. It uses up {@code generation} as
+     * {@link Prepare} does, so no writer ever gets that number. Answer: {@link QuorumReply.Whole} once each Safekeeper
+     * has all WAL and can vote, or Superseded or Unavailable.
      */
     record Refill(int generation, ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
     /**
-     * Lets the Safekeepers follow the writer of {@code generation}. Answer: {@link QuorumReply.Following} once two of them
-     * have WAL of that generation on disk; from then on the third is looked after too, until {@link Release}.
+     * Makes the Safekeepers follow the writer of {@code generation}. Answer: {@link QuorumReply.Following} once two of
+     * them have WAL of that generation on disk. From then until {@link Release}, the quorum also keeps the third one
+     * attached.
      *
-     * @param owner hears if the writer turns out to be lost to them
+     * @param owner is told if the Safekeepers can no longer follow the writer
      */
     record Follow(int generation, WriterAddress writer, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner)
             implements QuorumCommand {}
 
     /**
-     * WAL before {@code horizon} is archived, and below a published snapshot: Safekeepers may remove it (W6). They do while a
-     * writer is followed, as far as two of them have the WAL. No answer.
+     * The WAL before {@code horizon} is archived and covered by a published snapshot, so the Safekeepers may remove it
+     * (W6). They never remove beyond the position that two of them have. No answer.
      */
     record Horizon(Lsn horizon) implements QuorumCommand {}
 
-    /** The writer is gone: nobody follows it any longer. No answer. */
+    /** The writer has ended, so the Safekeepers stop following it. No answer. */
     record Release(int generation) implements QuorumCommand {}
 
-    /** Answer: {@link QuorumReply.Positions}, at once, from what was last heard. */
+    /** Asks for the last known positions. Answer: {@link QuorumReply.Positions}, at once. */
     record GetPositions(ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
     /**
@@ -55,7 +56,10 @@ public sealed interface QuorumCommand {
      */
     record Confirm(int generation, ActorRef<Optional<QuorumEvent.Advanced>> replyTo) implements Private {}
 
-    /** Asks all Safekeepers how they are. The owner gets {@link QuorumEvent.Surveyed}, if that generation is followed. */
+    /**
+     * Asks all Safekeepers for their state. The owner gets {@link QuorumEvent.Surveyed}, if that generation is
+     * followed.
+     */
     record Survey(int generation) implements Private {}
 
     /** Says whether read replicas follow the timeline. The Safekeepers then report more often. No answer. */
@@ -64,6 +68,6 @@ public sealed interface QuorumCommand {
     /** Removes the timeline from all three Safekeepers. Answer: {@link QuorumReply.Deleted} or Unavailable (retry). */
     record Delete(ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
-    /** What the quorum's actor handles beside the protocol: its timers, adapted replies and three commands above. */
+    /** The messages that only the quorum's actor handles, such as its timers and adapted replies. */
     non-sealed interface Private extends QuorumCommand {}
 }

@@ -8,26 +8,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What the WAL quorum says unasked to whoever asked it to prepare a generation, or to follow a writer. */
+/**
+ * The events that the WAL quorum sends to its owner, which has asked it to prepare a generation or to follow a writer.
+ */
 public sealed interface QuorumEvent {
 
     /**
-     * The writer of {@code generation} can never again be followed by two Safekeepers: it has removed WAL that they lack, or they have
-     * promised a higher generation to another owner. It must end; everything it acknowledged is in what they have. Said once per
-     * {@link QuorumCommand.Follow}.
+     * Two Safekeepers can never follow the writer of {@code generation} again. Either the writer has removed WAL that
+     * they lack, or they have promised a higher generation to another owner. The writer must end, and the Safekeepers
+     * have every commit that it has acknowledged. This is sent once per {@link QuorumCommand.Follow}.
      */
     record Unfollowable(int generation, String reason) implements QuorumEvent {}
 
     /**
-     * Commits of {@code generation} wait, as long as it is followed, because Safekeepers hold as much WAL as they may, or no longer do.
-     * Said when it changes.
+     * The commits of the followed {@code generation} have begun or ceased to wait because Safekeepers have reached
+     * their WAL limit. This is sent at each change.
      *
-     * @param reason empty if they do not wait any more
+     * @param reason empty if commits no longer wait
      */
     record Waiting(int generation, Optional<String> reason) implements QuorumEvent {}
 
     /**
-     * The Safekeepers that are behind the quorum position, and have got no WAL for a long time. Said when it changes.
+     * The Safekeepers that are behind the quorum position, and have got no WAL for a long time. This is sent at each
+     * change.
      */
     record Missing(int generation, List<SafekeeperId> safekeepers) implements QuorumEvent {}
 
@@ -41,22 +44,23 @@ public sealed interface QuorumEvent {
             implements QuorumEvent {}
 
     /**
-     * Where {@code generation} begins, if it comes to that: it may recover up to there meanwhile, but only {@link
-     * QuorumReply.Prepared} lets anybody see it. If that does not come, the generation is over. Not every Prepared has been
-     * announced so.
+     * Announces where {@code generation} will begin if its choice is established. The server may already recover up to
+     * there, but no client may see it before {@link QuorumReply.Prepared}. Without that reply, the generation is over.
+     * Not every Prepared is announced.
      *
-     * @param sources Safekeepers that have all of it; they hand it out up to {@code end} once it is established
+     * @param sources the Safekeepers that have all of this WAL; they serve it up to {@code end} once the choice is
+     *     established
      */
     record Chosen(int generation, WalHistory history, Lsn end, List<WalSource> sources) implements QuorumEvent {}
 
     /**
-     * Two Safekeepers have the WAL up to {@code end}, more than when this was said last. Said now and then while the writer of
-     * {@code generation} is followed, when it is first followed, and after its release; again and again, though it does not move,
-     * while commits wait for the next snapshot ({@link Waiting}).
+     * Two Safekeepers have the WAL up to {@code end}, which is further than at the last such event. It is sent when the
+     * writer of {@code generation} is first followed, periodically after that, and after its release. While commits
+     * wait for the next snapshot ({@link Waiting}), it is repeated even if {@code end} has not moved.
      *
-     * @param history lineage up to {@code end}
-     * @param sources Safekeepers that serve it
-     * @param over    {@code end} is where the generation ended, or where it began: what was written before it is over
+     * @param history the lineage up to {@code end}
+     * @param sources the Safekeepers that serve this WAL
+     * @param over the generation has ended or begun at {@code end}, so the writer of the WAL before it has ended
      * @param diskLow a Safekeeper's disk has little room
      */
     record Advanced(int generation, WalHistory history, Lsn end, List<WalSource> sources, boolean over, boolean diskLow)

@@ -14,12 +14,12 @@ public sealed interface QuorumReply {
 
     /**
      * @param history lineage up to {@code end}; its last term is the parent generation
-     * @param end     R: where the timeline ends and the new generation begins
-     * @param sources Safekeepers that have all of it, best first
+     * @param end     the recovery LSN, where the timeline ends and the new generation begins
+     * @param sources Safekeepers that have all of this WAL, best first
      */
     record Prepared(int generation, WalHistory history, Lsn end, List<WalSource> sources) implements QuorumReply {}
 
-    /** Somebody was promised {@code promised} already: the next generation must be larger. */
+    /** Another proposer already has a promise for {@code promised}, so the next generation must be higher. */
     record Superseded(int generation, int promised) implements QuorumReply {}
 
     record Following(int generation) implements QuorumReply {}
@@ -32,11 +32,11 @@ public sealed interface QuorumReply {
 
     record Deleted() implements QuorumReply {}
 
-    /** All three Safekeepers have the timeline, and a vote. */
+    /** All three Safekeepers have the timeline and can vote. */
     record Whole(int generation) implements QuorumReply {}
 
     /**
-     * No two Safekeepers have answered in time.
+     * Fewer than two Safekeepers have answered in time.
      *
      * @param permanent a repetition would fail in the same way
      */

@@ -14,10 +14,10 @@ import org.postgresql.PGProperty;
 import org.postgresql.ssl.WrappedFactory;
 
 /**
- * TLS for PgJDBC with one {@link SSLContext} per identity instead of one per connection: the files are read only when
- * they change, and a server that gives session tickets (a Safekeeper) is spared the certificates the next time. The
- * server's certificate has to come from one of the identity's CAs; its host name is not looked at, as with
- * {@code sslmode=verify-ca}.
+ * Gives PgJDBC one {@link SSLContext} per identity instead of one per connection. So the files are read only when they
+ * change, and a server that issues session tickets, such as a Safekeeper, can resume a session without the
+ * certificates. The server's certificate must come from one of the identity's CAs. Its host name is not checked, as
+ * with {@code sslmode=verify-ca}.
  */
 public final class IdentitySocketFactory extends WrappedFactory {
 
@@ -51,7 +51,10 @@ public final class IdentitySocketFactory extends WrappedFactory {
         PGProperty.SSL_ROOT_CERT.set(properties, identity.ca().toString());
     }
 
-    /** Asks a PostgreSQL server for TLS on a connection that it has just accepted, and shakes hands. Blocks, for a bounded time. */
+    /**
+     * Asks a PostgreSQL server for TLS on a connection that it has just accepted, and performs the handshake. Blocks,
+     * for a bounded time.
+     */
     public static Socket secure(Socket plain, TlsIdentity identity) throws IOException {
         int usual = plain.getSoTimeout();
         plain.setSoTimeout(HANDSHAKE_LIMIT_MILLIS);
@@ -68,7 +71,7 @@ public final class IdentitySocketFactory extends WrappedFactory {
         return secured;
     }
 
-    /** For other protocols between nodes. Both sides present a certificate from the platform's CA. */
+    /** Returns a context for other protocols between nodes. Both sides present a certificate from the platform's CA. */
     public static SSLContext context(TlsIdentity identity) throws IOException {
         return LoadedIdentity.current(identity).context();
     }

@@ -9,7 +9,7 @@ import java.net.SocketAddress;
 import java.net.SocketException;
 import org.jspecify.annotations.Nullable;
 
-/** A TCP socket that answers PgJDBC's look for more ({@link UnixSocket#PROBE_MILLIS}) at once. */
+/** A TCP socket that answers PgJDBC's probe for pending data ({@link UnixSocket#PROBE_MILLIS}) without waiting. */
 final class ProbedSocket extends Socket {
 
     private final @Nullable SocketAddress server;

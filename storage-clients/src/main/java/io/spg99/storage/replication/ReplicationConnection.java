@@ -5,7 +5,8 @@ import java.io.Closeable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: one physical replication connection. Blocking, for one thread; only {@link #cut} may be called by another.
+ * The port for one physical replication connection. Its methods block and are for one thread, but any thread may call
+ * {@link #cut}.
  *
  * <pre>
  * IDENTIFY_SYSTEM                              -> identify()
@@ -31,26 +32,31 @@ public interface ReplicationConnection extends Closeable {
     Identity identify() throws ReplicationException;
 
     /**
-     * Makes sure that no other connection speaks as {@code name} to this PostgreSQL, until this one ends. To be called before
-     * {@link #start} by whoever counts in {@code synchronous_standby_names}: PostgreSQL counts connections there, not names,
-     * so one standby that reconnects while its former connection is still half open would be taken for two.
+     * Ensures that no other connection to this PostgreSQL uses {@code name} until this one ends. A standby that counts
+     * in {@code synchronous_standby_names} must call it before {@link #start}. PostgreSQL counts connections and not
+     * names, so a standby that reconnects while its former connection is half open would count twice.
      *
-     * @throws ReplicationException if another one is there still
+     * @throws ReplicationException if another connection still has the name
      */
     void claim(String name) throws ReplicationException;
 
     /**
-     * Makes sure that no connection speaks as {@code name} to this PostgreSQL, ever again: {@link #claim} fails with that name from now on.
-     * Repeating it is harmless.
+     * Bars {@code name} from this PostgreSQL for good, so that {@link #claim} fails for it from now on. Repeating the
+     * call is harmless.
      *
-     * @throws ReplicationException if one is there still
+     * @throws ReplicationException if a connection still has the name
      */
     void shutOut(String name) throws ReplicationException;
 
-    /** Makes the physical slot {@code name}, which keeps WAL from the server's last checkpoint on, unless there is one. */
+    /**
+     * Creates the physical slot {@code name} unless it exists. The slot retains WAL from the server's last checkpoint
+     * on.
+     */
     void ensureSlot(String name) throws ReplicationException;
 
-    /** From where on the server keeps WAL for the slot {@code name}; null if there is no such slot, or it keeps none. */
+    /**
+     * Returns the position from which the slot {@code name} retains WAL, or null if it does not exist or retains none.
+     */
     @Nullable
     Lsn slotPosition(String name) throws ReplicationException;
 
@@ -58,9 +64,9 @@ public interface ReplicationConnection extends Closeable {
     void start(Lsn from, int generation) throws ReplicationException;
 
     /**
-     * The same as the only user of the slot {@code name}, which moves to what is told by {@link #confirm} from then on.
+     * Like {@link #start}, but streams through the slot {@code name}, which then advances with {@link #confirm}.
      *
-     * @throws ReplicationException also if another connection uses it
+     * @throws ReplicationException also if another connection uses the slot
      */
     void startWithSlot(String name, Lsn from, int generation) throws ReplicationException;
 
@@ -75,13 +81,15 @@ public interface ReplicationConnection extends Closeable {
     /** Tells the server, at once, that everything before {@code flushed} is durable here. */
     void status(Lsn flushed) throws ReplicationException;
 
-    /** As {@link #status}, and waits until the server has taken note of it; WAL that comes meanwhile is dropped. */
+    /**
+     * Like {@link #status}, but waits until the server has processed the report. WAL that arrives meanwhile is dropped.
+     */
     void confirm(Lsn flushed) throws ReplicationException;
 
-    /** Breaks the connection at once; whoever is blocked in it gets an exception. For any thread. */
+    /** Breaks the connection at once, so that a blocked call throws an exception. Any thread may call it. */
     void cut();
 
-    /** Drops the connection without a farewell: the stream may be in any state. */
+    /** Closes the connection without a termination message, because the stream may be in any state. */
     @Override
     void close();
 }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** The server, or the way to it, failed. Another server may do; the same one may do later. */
+/** The server or the connection to it has failed. Another server may work, and so may the same one later. */
 public final class ReplicationException extends IOException {
 
     /** SQLSTATE of "requested WAL segment has already been removed" (undefined_file). */
@@ -20,7 +20,7 @@ public final class ReplicationException extends IOException {
         this.sqlState = null;
     }
 
-    /** What a server has said. */
+    /** Creates the exception for an error that the server has reported. */
     public ReplicationException(String message, String sqlState) {
         super(message);
         this.sqlState = sqlState;
@@ -31,7 +31,7 @@ public final class ReplicationException extends IOException {
         this.sqlState = cause.getSQLState();
     }
 
-    /** What the server gave as reason; internal_error if it gave none. */
+    /** Returns the server's SQLSTATE, or that of internal_error if it gave none. */
     public String sqlState() {
         return sqlState == null ? "XX000" : sqlState;
     }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 /** What a server sends while it streams WAL. */
 public sealed interface ReplicationMessage {
 
-    /** WAL bytes from {@code at} on; the buffer is the receiver's. */
+    /** WAL bytes from {@code at} on. The receiver owns the buffer. */
     record Wal(Lsn at, ByteBuffer bytes) implements ReplicationMessage {}
 
     /**

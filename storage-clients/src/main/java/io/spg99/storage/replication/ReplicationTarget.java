@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Whom to connect to, and as whom.
+ * The server and the credentials of a replication connection.
  *
- * @param user            role at a writer, timeline id at a Safekeeper
- * @param applicationName how the server sees us in {@code pg_stat_replication}
+ * @param user            a role for a writer, or the timeline's ID for a Safekeeper
+ * @param applicationName the connection's name in {@code pg_stat_replication}
  * @param connectTimeout  limit of the TCP connect
  * @param silence         the connection counts as broken after this time without a byte; whole seconds
  * @param socket          the server's Unix socket; used instead, without TLS, where it can be reached
@@ -32,7 +32,7 @@ public record ReplicationTarget(
         return group.isFirst() ? "" : "-c spg99_safekeeper.group=" + group;
     }
 
-    /** The same one, reached by TCP. */
+    /** Returns a copy that connects by TCP. */
     public ReplicationTarget byTcp() {
         return new ReplicationTarget(
                 host, port, user, applicationName, identity, connectTimeout, silence, Optional.empty(), group);

@@ -1,4 +1,6 @@
-/** The client of PostgreSQL's physical replication protocol, towards a writer or a Safekeeper. */
+/**
+ * This package is the client of PostgreSQL's physical replication protocol. It connects to a writer or a Safekeeper.
+ */
 @NullMarked
 package io.spg99.storage.replication;
 

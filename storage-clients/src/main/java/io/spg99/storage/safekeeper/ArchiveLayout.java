@@ -18,7 +18,7 @@ record ArchiveLayout(TimelineId timeline, int segmentSize) {
     private static final Pattern HISTORY = Pattern.compile("([0-9A-F]{8})\\.history");
     private static final Pattern BEGIN = Pattern.compile("[0-9A-F]{16}");
 
-    /** Of segments and history files. */
+    /** Returns the prefix of segments and history files. */
     String walPrefix() {
         return "timelines/" + timeline + "/wal/";
     }

@@ -24,7 +24,7 @@ public final class ArchiveWriter {
     /** A writer merges tails so that a segment has no more than these. A reader gets them in one round trip. */
     static final int MOST_TAILS = 8;
 
-    /** Is told of each change to the archive, possibly by several threads at once. */
+    /** Observes each change to the archive. Several threads may call it at once. */
     public interface Listener {
 
         Listener NONE = new Listener() {};
@@ -53,7 +53,7 @@ public final class ArchiveWriter {
     /** Held during a call. It guards the fields below. */
     private final Semaphore turn = new Semaphore(1, true);
 
-    /** Null at first and after a failure. */
+    /** This is null at first, and after a failure. */
     private @Nullable Known known;
 
     /** The chunks have all generations below this one. */

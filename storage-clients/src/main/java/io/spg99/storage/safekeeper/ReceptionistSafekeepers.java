@@ -35,7 +35,7 @@ public final class ReceptionistSafekeepers implements SafekeeperDirectory {
     /**
      * Keeps this directory up to date.
      *
-     * @param changed told who can be reached whenever that changes; must not block
+     * @param changed gets the reachable Safekeepers whenever they change; it must not block
      */
     public Behavior<Receptionist.Listing> follow(Consumer<Set<SafekeeperId>> changed) {
         return Behaviors.setup(context -> {

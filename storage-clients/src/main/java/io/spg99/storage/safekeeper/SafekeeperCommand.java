@@ -9,7 +9,7 @@ import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The control conversation with one Safekeeper. WAL itself travels in PostgreSQL's replication protocol, never here.
+ * The control protocol of one Safekeeper. The WAL itself travels only in PostgreSQL's replication protocol.
  *
  * <pre>
  * creation      Create                      -> Created
@@ -24,10 +24,10 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * Every command that names a generation lower than the promised one is answered with {@link Refused} (W2).
  *
- * <p>A promise is given to an <em>owner</em>: a random number that each life of a WAL quorum draws for itself. Whoever asks for a number that
- * another owner was promised is refused, so that two of them never both have the promise of two Safekeepers, whatever numbers a
- * catalog or a journal gave them. What comes after Establish
- * needs no proof: only the owner that two have promised a number to ever has a Safekeeper established for it.
+ * <p>A promise is given to an <em>owner</em>, which is a random token that each instance of a WAL quorum draws for
+ * itself. A request for a generation that was promised to another owner is refused. So two owners never both have the
+ * promises of two Safekeepers, whatever numbers a catalog or a journal gave them. The commands after Establish need no
+ * token, because only the owner with two promises for a generation ever establishes a Safekeeper for it.
  */
 public sealed interface SafekeeperCommand extends StorageMessage {
 
@@ -42,24 +42,27 @@ public sealed interface SafekeeperCommand extends StorageMessage {
     }
 
     /**
-     * Asks never to take WAL from a generation below {@code generation} again, and to promise that number to nobody but
-     * {@code ownerToken} (W1, W2). The same owner may repeat it.
+     * Asks the Safekeeper never again to take WAL from a generation below {@code generation}, and to promise that
+     * number only to {@code ownerToken} (W1, W2). The same owner may repeat it.
      *
-     * @param won two Safekeepers were established for this owner: no other can have the promise of two any more, so one that gave
-     *            it to another gives it to this one now
+     * @param won two Safekeepers were established for this owner, so no other owner can get two promises. A Safekeeper
+     *     that has promised the number to another owner transfers the promise to this one
      */
     record Promise(TimelineId timeline, int generation, long ownerToken, boolean won, ActorRef<SafekeeperReply> replyTo)
             implements SafekeeperCommand {}
 
     /**
-     * Makes this Safekeeper's WAL exactly {@code history} up to {@code end}: what diverges is cut off, what is missing is
-     * fetched from {@code donors}. Needs the promise of {@code generation} to {@code ownerToken}: that it is still there proves that the vote was
-     * not lost with a disk; otherwise the answer is {@link SafekeeperReply.Refused}, with the lower number or as taken.
-     * There is one choice for one generation, ever. What is missing from before {@code horizon}, the start of a segment not after
-     * the quorum position, is in object storage and is not brought, be it of {@code generation} itself.
+     * Makes this Safekeeper's WAL exactly {@code history} up to {@code end}. It truncates WAL that diverges, and
+     * fetches missing WAL from {@code donors}. Missing WAL before {@code horizon} is in object storage and is not
+     * fetched, even if {@code generation} itself wrote it.
      *
-     * @param unused nobody follows a writer of {@code generation} yet, so nothing after {@code end} was acknowledged: a log that was begun
-     *               again after a loss has a vote as soon as it is established
+     * <p>The Safekeeper must still hold the promise of {@code generation} to {@code ownerToken}, which proves that its
+     * vote was not lost with a disk. Otherwise the answer is {@link SafekeeperReply.Refused}, with the lower number or
+     * as taken. A generation never has more than one choice.
+     *
+     * @param horizon the start of a segment, not after the quorum position
+     * @param unused no Safekeeper follows a writer of {@code generation} yet, so nothing after {@code end} was
+     *     acknowledged. A log that was restored after a loss can then vote as soon as it is established
      */
     record Establish(
             TimelineId timeline,
@@ -74,12 +77,13 @@ public sealed interface SafekeeperCommand extends StorageMessage {
             implements SafekeeperCommand {}
 
     /**
-     * Follows the writer of {@code generation}, whose WAL continues the established history, until detached or promised
-     * away; reconnects by itself, and fills from {@code donors} what the writer no longer has. Repeated, it names new donors.
+     * Follows the writer of {@code generation}, whose WAL continues the established history, until a Detach or a higher
+     * promise. The Safekeeper reconnects by itself, and fetches from {@code donors} the WAL that the writer no longer
+     * has. A repeated Attach replaces the donors.
      *
-     * @param store  who is meant: any other store, which may have had the seat before, does nothing
-     * @param former stores that had the same seat and may be following this writer still: their connections end first, and they get no
-     *               other one, as PostgreSQL would take two of one name for two Safekeepers
+     * @param store the store that is addressed. Any other store, such as an earlier holder of the seat, does nothing
+     * @param former the stores that had the same seat and may still follow this writer. They are disconnected first and
+     *     barred, because PostgreSQL would count two connections of one name as two Safekeepers
      */
     record Attach(
             TimelineId timeline,
@@ -104,14 +108,14 @@ public sealed interface SafekeeperCommand extends StorageMessage {
     }
 
     /**
-     * Two of three Safekeepers have the WAL of {@code generation} up to {@code lsn}: it may be served (W4).
+     * Two of three Safekeepers have the WAL of {@code generation} up to {@code lsn}, so it may be served (W4).
      *
      * @param replicas whether read replicas wait for the next position, so that it should be reported sooner
      */
     record QuorumPosition(TimelineId timeline, int generation, Lsn lsn, boolean replicas)
             implements SafekeeperCommand {}
 
-    /** WAL before {@code horizon} is archived, and below a published snapshot: it may be removed (W6). */
+    /** The WAL before {@code horizon} is archived and covered by a published snapshot, so it may be removed (W6). */
     record Trim(TimelineId timeline, int generation, Lsn horizon) implements SafekeeperCommand {}
 
     /** Stops following the writer of {@code generation}. */
@@ -119,9 +123,11 @@ public sealed interface SafekeeperCommand extends StorageMessage {
             implements SafekeeperCommand {}
 
     /**
-     * Begins a timeline again on a Safekeeper that lost it, already promised to {@code generation} and its {@code ownerToken}.
+     * Creates a timeline again on a Safekeeper that has lost it, with a promise of {@code generation} to
+     * {@code ownerToken}.
      *
-     * @param had it was established there for {@code generation}: one that is there now and never was, is another
+     * @param had the Safekeeper was established for {@code generation} before. If it now has a log that was never
+     *     established, that is a different log, and it counts as restored
      */
     record Restore(TimelineBase base, int generation, long ownerToken, boolean had, ActorRef<SafekeeperReply> replyTo)
             implements SafekeeperCommand {

@@ -7,9 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Name of a Safekeeper: of one of the three seats, which is also its application_name towards the writer, as in {@code ANY 2 (sk1, sk2,
- * sk3)}; or of the store that has that seat. The first store of a seat is called as the seat is. One that has replaced another has a number
- * and letters of its own, as {@code sk1-2-9f31c07a}, so that nobody takes an answer of the one for an answer of the other.
+ * The name of a Safekeeper. It names either one of the three seats, or the store that holds a seat. A seat's name is
+ * also the Safekeeper's application_name at the writer, as in {@code ANY 2 (sk1, sk2, sk3)}. The first store of a seat
+ * has the seat's name. A replacement has a suffix, as in {@code sk1-2-9f31c07a}, so that its answers are never mistaken
+ * for those of its predecessor.
  */
 public record SafekeeperId(@JsonValue String value) implements Comparable<SafekeeperId> {
 
@@ -31,10 +32,10 @@ public record SafekeeperId(@JsonValue String value) implements Comparable<Safeke
     }
 
     /**
-     * The store that has this seat.
+     * Returns the name of a store that holds this seat.
      *
-     * @param turn how many have had it so far, this one included
-     * @param store eight hexadecimal digits, its own
+     * @param turn how many stores have held the seat, including this one
+     * @param store the store's own eight hexadecimal digits
      */
     public SafekeeperId store(int turn, String store) {
         return turn == FIRST_TURN ? seat() : new SafekeeperId(seat() + "-" + turn + "-" + store);
@@ -56,7 +57,10 @@ public record SafekeeperId(@JsonValue String value) implements Comparable<Safeke
         return matcher.group(group);
     }
 
-    /** True if this store has replaced {@code other}, which had the same seat, or one after it. */
+    /**
+     * Returns true if this store has a later turn than {@code other}, which must have had the same seat. The names
+     * break a tie.
+     */
     public boolean hasReplaced(SafekeeperId other) {
         return turn() != other.turn() ? turn() > other.turn() : value.compareTo(other.value) > 0;
     }

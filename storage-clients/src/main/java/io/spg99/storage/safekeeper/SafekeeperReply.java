@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 /** What a Safekeeper answers; see {@link SafekeeperCommand} for the conversation. */
 public sealed interface SafekeeperReply extends StorageMessage {
 
-    /** The store that answers, by its full name: one that was replaced may answer, too. */
+    /** Returns the full name of the store that answers, because a replaced store may answer too. */
     SafekeeperId safekeeper();
 
     TimelineId timeline();
 
-    /** The same under the name of the seat, for who has looked whose answer it is. */
+    /** Returns the same reply under the seat's name, for a caller that has checked which store sent it. */
     default SafekeeperReply ofSeat() {
         SafekeeperId seat = safekeeper().seat();
         if (seat.equals(safekeeper())) {
@@ -62,11 +62,14 @@ public sealed interface SafekeeperReply extends StorageMessage {
     record Created(SafekeeperId safekeeper, TimelineId timeline) implements SafekeeperReply {}
 
     /**
-     * The promise for {@code generation} is on disk, and so is every byte of {@code history} up to {@code flushed} (W1).
+     * The promise for {@code generation} is on disk, and so is every byte of {@code history} up to {@code flushed}
+     * (W1).
      *
-     * @param established generation that this WAL was last made ready for; told by the next generation's choice
-     * @param horizon     nothing before it is here: it is archived, and below a published snapshot (W6)
-     * @param stores      who has the seats, as far as this one knows: a promise of one whom it knows to be replaced is none
+     * @param established the generation for which this log was last established; the next generation's choice compares
+     *     it
+     * @param horizon the log has no WAL before it, because that is archived and covered by a published snapshot (W6)
+     * @param stores the holders of the seats, as this Safekeeper knows them. The promise of a store that they have
+     *     replaced does not count
      */
     record Promised(
             SafekeeperId safekeeper,
@@ -86,31 +89,32 @@ public sealed interface SafekeeperReply extends StorageMessage {
     }
 
     /**
-     * The promise is not the asker's: {@code promised} is higher, or the generation was established already, then the
-     * asker has been superseded; or it is lower, then it has to be asked for (again).
+     * The asker does not hold the promise. If {@code promised} is higher, or the generation is established already, the
+     * asker has been superseded. If it is lower, the asker must request the promise again.
      *
-     * @param taken {@code generation} itself is promised, to another owner: whoever has no two promises yet needs a higher number
+     * @param taken {@code generation} itself is promised to another owner, so an asker without two promises needs a
+     *     higher number
      */
     record Refused(SafekeeperId safekeeper, TimelineId timeline, int generation, int promised, boolean taken)
             implements SafekeeperReply {}
 
-    /** Nothing is known of this timeline here; such an answer is no vote. */
+    /** This Safekeeper does not know the timeline. This answer is not a vote. */
     record UnknownTimeline(SafekeeperId safekeeper, TimelineId timeline) implements SafekeeperReply {}
 
     record Established(SafekeeperId safekeeper, TimelineId timeline, int generation, Lsn end)
             implements SafekeeperReply {}
 
     /**
-     * Where this Safekeeper's durable WAL ends; sent on request, and while attached whenever it has moved (at most every
-     * 100 ms, or every 10 ms for read replicas).
+     * Reports where this Safekeeper's durable WAL ends. It is sent on request, and while attached whenever that
+     * position has moved (at most every 100 ms, or every 10 ms for read replicas).
      *
-     * @param generation last generation with bytes here
-     * @param following  a stream from that generation's writer is up
-     * @param full       it holds as much WAL that is in no snapshot as it may, and takes no more for now
-     * @param source     where it serves WAL, which a restart can change
-     * @param diskAmple  its disk has room for a long gap between checkpoints
-     * @param stalled    it has not listened to the writer for a while, because it waits for its disk or a peer
-     * @param arriving   how far WAL has arrived beyond {@code flushed}, which stands still within a large record
+     * @param generation the last generation of which this log has WAL
+     * @param following a stream from that generation's writer is up
+     * @param full it has reached its limit of WAL that is in no snapshot, and takes no more for now
+     * @param source where it serves WAL, which a restart can change
+     * @param diskAmple its disk has room for a long gap between checkpoints
+     * @param stalled it has not listened to the writer for a while, because it waits for its disk or a peer
+     * @param arriving how far WAL has arrived beyond {@code flushed}, which stands still within a large record
      */
     record Position(
             SafekeeperId safekeeper,
@@ -127,8 +131,8 @@ public sealed interface SafekeeperReply extends StorageMessage {
             implements SafekeeperReply {}
 
     /**
-     * The writer of {@code generation} no longer has the WAL that follows {@code flushed}, nor has any donor; sent while
-     * attached, at every attempt.
+     * Neither the writer of {@code generation} nor any donor has the WAL after {@code flushed}. An attached Safekeeper
+     * sends this at every attempt.
      */
     record Stranded(SafekeeperId safekeeper, TimelineId timeline, int generation, Lsn flushed)
             implements SafekeeperReply {}

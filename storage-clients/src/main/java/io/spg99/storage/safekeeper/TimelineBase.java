@@ -8,11 +8,12 @@ import io.spg99.storage.StorageMessage;
 /**
  * Where a timeline begins: everything a Safekeeper needs to know to hold its WAL.
  *
- * @param systemIdentifier PostgreSQL's, unique to this timeline: a stream of another database is never accepted
- * @param segmentSize      WAL segment size in bytes
- * @param start            start of the first segment; the horizon of rule W3
- * @param firstWal         the bytes from {@code start} to the end of the base image's shutdown checkpoint record (under
- *                         one WAL page); written by generation 1, the making of the image
+ * @param systemIdentifier PostgreSQL's system identifier. It is unique to this timeline, so a stream of another
+ *     database is never accepted
+ * @param segmentSize the size of a WAL segment in bytes
+ * @param start the start of the first segment, which is the horizon of rule W3
+ * @param firstWal the bytes from {@code start} to the end of the base image's shutdown checkpoint record, less than one
+ *     WAL page. Generation 1 has written them, which is the creation of the image
  */
 @SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
 public record TimelineBase(TimelineId timeline, long systemIdentifier, int segmentSize, Lsn start, byte[] firstWal)

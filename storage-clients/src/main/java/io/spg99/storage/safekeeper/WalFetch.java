@@ -23,15 +23,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a part of a timeline's WAL from Safekeepers, one connection at a time. Blocking; one fetch at a time;
- * {@link #cancel} may come from any thread.
+ * Reads a part of a timeline's WAL from Safekeepers, one connection at a time. Its methods block, and only one fetch
+ * may run at a time. Any thread may call {@link #cancel}.
  */
 public final class WalFetch {
 
     /** A Safekeeper on the same network answers a connect within milliseconds. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Safekeepers send something every second, see {@code WalServer}; after this the next source is tried. */
+    /**
+     * A source that is silent for this long is given up for the next one. A Safekeeper's {@code WalServer} sends
+     * something every second.
+     */
     private static final Duration SILENCE = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(WalFetch.class);
@@ -65,11 +68,11 @@ public final class WalFetch {
     }
 
     /**
-     * Reads {@code [from, to)} along {@code history}, from the first source that can; where one breaks off the next goes
-     * on.
+     * Reads {@code [from, to)} along {@code history}, from the first source that has it. If a source breaks off, the
+     * next one continues.
      *
      * @throws ReplicationException if no source has it all, or the fetch was cancelled
-     * @throws IOException          what the sink threw; no other source is tried then
+     * @throws IOException what the sink threw; no other source is tried then
      */
     public void fetch(List<WalSource> sources, WalHistory history, Lsn from, Lsn to, WalSink sink) throws IOException {
         Lsn next = from;
@@ -105,7 +108,7 @@ public final class WalFetch {
     }
 
     /**
-     * How far a source could be read now along its own lineage, and which generation is its last.
+     * Returns how far a source can be read along its own lineage, and its last generation.
      *
      * @throws ReplicationException if the source cannot be asked
      */

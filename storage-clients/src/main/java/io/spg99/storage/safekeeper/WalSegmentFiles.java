@@ -35,7 +35,7 @@ public final class WalSegmentFiles implements WalSink, Closeable {
         this.segmentSize = segmentSize;
     }
 
-    /** For the {@code pg_wal} of a server that may be running already, and as another user. */
+    /** Returns an instance for the {@code pg_wal} of a server that may already be running, as another user. */
     public static WalSegmentFiles forServer(Path pgWal, WalHistory history, int segmentSize) {
         WalSegmentFiles files = new WalSegmentFiles(pgWal, history, segmentSize);
         files.readable = true;

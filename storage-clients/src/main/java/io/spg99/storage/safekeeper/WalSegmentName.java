@@ -10,10 +10,10 @@ public final class WalSegmentName {
 
     private WalSegmentName() {}
 
-    /** What a name says. */
+    /** The parts of a segment file's name. */
     public record Parsed(int generation, long number) {}
 
-    /** Empty if that is no name of a segment file. */
+    /** Returns empty if the text is not the name of a segment file. */
     public static Optional<Parsed> parse(String name, int segmentSize) {
         if (!NAME.matcher(name).matches()) {
             return Optional.empty();

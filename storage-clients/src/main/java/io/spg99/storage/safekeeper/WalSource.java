@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Where a Safekeeper serves WAL in PostgreSQL's replication protocol (user = timeline id).
  *
  * @param host, port TLS with client certificates
- * @param unixSocket path of its Unix socket, for who runs on the same machine as the same user
+ * @param unixSocket path of its Unix socket, for clients on the same machine with the same user
  */
 public record WalSource(
         SafekeeperId safekeeper,

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The journal has the socket's directory under two names, and its oldest events have none.
  *
- * @param host, port      TLS with client certificates
- * @param socketDirectory of its Unix socket, for who runs on the same machine as the same user
- * @param system          whether it is the system database's writer, whose WAL a Safekeeper refuses last
+ * @param host, port TLS with client certificates
+ * @param socketDirectory of its Unix socket, for clients on the same machine with the same user
+ * @param system whether it is the system database's writer, whose WAL a Safekeeper refuses last
  */
 public record WriterAddress(
         String host,

@@ -1,9 +1,9 @@
 package io.spg99.storage.safekeeper;
 
-/** What Safekeepers find in every writer; it is part of the base images. */
+/** The names that Safekeepers rely on in every writer. The base images create these objects. */
 public final class WriterNames {
 
-    /** The role Safekeepers follow a writer as. */
+    /** The role with which Safekeepers log in to a writer. */
     public static final String SAFEKEEPER_ROLE = "spg99_safekeeper";
 
     /** The physical replication slot that Safekeepers move when two of them have a writer's WAL. */

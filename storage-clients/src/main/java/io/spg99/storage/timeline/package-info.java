@@ -1,4 +1,4 @@
-/** What the Safekeeper and the Pageserver share in keeping an actor for each timeline. */
+/** This package keeps one child actor for each timeline in use. The Safekeeper and the Pageserver both use it. */
 @NullMarked
 package io.spg99.storage.timeline;
 

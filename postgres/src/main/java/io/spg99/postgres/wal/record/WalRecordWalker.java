@@ -9,9 +9,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the records in a stream of WAL and knows where the last complete one ends. Checks what a reader
- * of PostgreSQL would check: page headers, the chain of previous-record pointers, every record's checksum. Any split of
- * the stream into pieces gives the same result.
+ * Walks the records in a stream of WAL and tracks where the last complete one ends. It checks what PostgreSQL's WAL
+ * reader checks: page headers, the chain of previous-record pointers, every record's checksum. Any split of the stream
+ * into pieces gives the same result.
  *
  * <p>Layout (xlogrecord.h, xlog_internal.h; little endian):
  *

@@ -47,7 +47,7 @@ public final class InstalledPostgres {
      * Opens an installation of this major version.
      *
      * @param home has {@code bin}, {@code lib} and {@code share}, or is {@code /usr} for Debian's packages
-     * @param directory for the platform's own; older ones there are removed
+     * @param directory where the platform's copy is made; older copies there are removed
      * @param user must be able to run it
      * @throws IOException if it cannot be used; the message says why
      */

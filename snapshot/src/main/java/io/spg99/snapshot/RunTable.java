@@ -38,7 +38,7 @@ public final class RunTable implements IndexCache.Entry {
     private final int[] ranks;
     private final int[] positions;
 
-    /** By rank: the position after the last block that the file has in that layer. */
+    /** For each layer's rank, the position after the last block that the file has in that layer. */
     private final int[] ends;
 
     /** How to find and verify a table of a file with {@code blocks} blocks. */

@@ -83,8 +83,9 @@ public final class ScatteredRead {
     }
 
     /**
-     * @param run    of a layer
-     * @param offset of its first byte in the result
+     * Adds a run in a layer to the read.
+     *
+     * @param offset the offset of its first byte in the result
      */
     public void want(SnapshotFile file, SnapshotFile.Run run, int offset) {
         want(file, run, offset, false);

@@ -1,8 +1,8 @@
 package io.spg99.base.fair;
 
 /**
- * For whom work waits in a queue. The texts are only compared, so a caller that does not know the tenant or the database
- * gives the nearest thing that it knows, such as a timeline or a user.
+ * The tenant and the database for which work waits in a queue. The texts are only compared, so a caller that does not
+ * know the tenant or the database gives the nearest thing that it knows, such as a timeline or a user.
  */
 public record Requester(String tenant, String database) {
 

@@ -83,7 +83,9 @@ public final class UnixSocket extends Socket {
      */
     private volatile int writeLimitMillis;
 
-    /** @param path of the server's socket, which {@link #connect} connects to whatever address it is given */
+    /**
+     * @param path the server's socket. {@link #connect} uses it, whatever address it is given
+     */
     public UnixSocket(Path path) throws IOException {
         this.path = path;
         this.channel = SocketChannel.open(StandardProtocolFamily.UNIX);

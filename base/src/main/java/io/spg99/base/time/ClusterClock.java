@@ -35,7 +35,7 @@ public final class ClusterClock implements InstantSource {
      * @param agreed the last result that two clocks have shown; it breaks a tie, as while one of three nodes restarts
      */
     private record Votes(List<Duration> others, Optional<Duration> agreed) {
-        /** Of two medians it returns the earlier one, by which nothing expires early. */
+        /** Returns the median. Of two middle values it takes the earlier one, so that nothing expires early. */
         Duration median(Duration own) {
             List<Duration> all = new ArrayList<>(others);
             all.add(own);

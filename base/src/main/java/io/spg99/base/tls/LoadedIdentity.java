@@ -67,7 +67,10 @@ public final class LoadedIdentity {
         return trust;
     }
 
-    /** For clients and servers. Sessions are resumed only within one context, so none outlives a revocation. */
+    /**
+     * Returns the context for clients and servers. Sessions are resumed only within one context, so none outlives a
+     * revocation.
+     */
     public SSLContext context() throws IOException {
         SSLContext known = context;
         if (known == null) {

@@ -102,7 +102,7 @@ public final class CommitCollector {
                         .toList());
     }
 
-    /** Returns what was collected up to {@link WalRecordWalker#checkpointEnd}, where the next snapshot ends. */
+    /** Returns what was collected up to the last checkpoint record, where the next snapshot ends. */
     public Collected atCheckpoint() {
         return atCheckpoint;
     }

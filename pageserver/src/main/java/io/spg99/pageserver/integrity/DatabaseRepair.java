@@ -23,10 +23,10 @@ final class DatabaseRepair {
     private final RepairTools tools;
     private final List<StoredTimeline> timelines;
 
-    /** By key: the damage as it was first found, with the result of the last remedy. */
+    /** The damage of each object as it was first found, with the result of the last remedy. */
     private final Map<String, Damage> tried = new LinkedHashMap<>();
 
-    /** By key: what was done instead of rebuilding the object. */
+    /** What was done for each object instead of rebuilding it. */
     private final Map<String, String> renewals = new HashMap<>();
 
     private List<RepairableDamage> findings = List.of();

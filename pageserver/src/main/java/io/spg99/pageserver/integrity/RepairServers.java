@@ -23,7 +23,7 @@ import java.util.Set;
 /**
  * Starts the PostgreSQL servers of repairs.
  *
- * @param directory as for {@link RedoWorker#open}, and not the same one
+ * @param directory like the directory of {@link RedoWorker#open}, but a different one
  */
 public record RepairServers(
         PostgresBinaries binaries,

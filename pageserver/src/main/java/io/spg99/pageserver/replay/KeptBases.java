@@ -23,7 +23,7 @@ public final class KeptBases {
 
     private final Path directory;
 
-    /** By the path of the relation's file. */
+    /** The key is the path of the relation's file. */
     private final Map<String, BaseFile> files = new HashMap<>();
 
     KeptBases(Path directory) {

@@ -103,7 +103,11 @@ public final class Replay implements AutoCloseable {
         return pgdata;
     }
 
-    /** @param base of the timeline whose WAL is replayed */
+    /**
+     * Lays the snapshot's files out in a new data directory.
+     *
+     * @param base the base of the timeline whose WAL is replayed
+     */
     public void layFiles(TimelineBase base) throws IOException {
         layFiles(base, BaseCache.NONE);
     }

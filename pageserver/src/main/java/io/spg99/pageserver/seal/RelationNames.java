@@ -52,7 +52,9 @@ public final class RelationNames {
 
     private final Replayer replayer;
 
-    /** @param directory as for {@code RedoWorker.open}, and not the same one */
+    /**
+     * @param directory like the directory of {@code RedoWorker.open}, but a different one
+     */
     public RelationNames(
             PostgresBinaries binaries,
             OsUser user,

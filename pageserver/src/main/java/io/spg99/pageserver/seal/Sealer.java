@@ -72,7 +72,9 @@ public final class Sealer {
         this.onDamage = onDamage;
     }
 
-    /** @param directory as for {@code RedoWorker.open}, and not the same one */
+    /**
+     * @param directory like the directory of {@code RedoWorker.open}, but a different one
+     */
     public static Sealer open(
             PostgresBinaries binaries,
             OsUser user,

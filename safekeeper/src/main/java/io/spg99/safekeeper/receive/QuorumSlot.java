@@ -61,7 +61,7 @@ final class QuorumSlot {
     private String lastTrouble = "";
 
     /**
-     * @param stopped returns true once the owner has ended, which ends this object's work too
+     * @param stopped opens when the owner has ended, which ends this object's work too
      */
     QuorumSlot(
             WalReceiver.Self self,

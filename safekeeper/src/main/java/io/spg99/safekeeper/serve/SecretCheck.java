@@ -9,7 +9,10 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the startup message of a client of the Unix socket back until the client has sent the {@link SocketSecret}. */
+/**
+ * Holds the startup message of a client of the Unix socket back until the client has sent the
+ * {@link io.spg99.base.socket.SocketSecret}.
+ */
 final class SecretCheck extends SimpleChannelInboundHandler<FrontendMessage> {
     private final byte[] secret;
     private FrontendMessage.@Nullable Startup startup;

@@ -53,7 +53,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
 
     static final long KEEPALIVE_MILLIS = 1000;
 
-    /** As PostgreSQL's MAX_SEND_SIZE. */
+    /** The most WAL in one message, as PostgreSQL's MAX_SEND_SIZE. */
     private static final int CHUNK = 128 * 1024;
 
     private static final Pattern START_REPLICATION = Pattern.compile(

@@ -45,7 +45,7 @@ final class CopyUpdates {
     private final Instant goneAt;
     private final int parallel;
 
-    /** By the name of the prefix. Each line begins with the key of an object, or with the prefix. */
+    /** The faults of each prefix, by its name. Each line begins with the key of an object, or with the prefix. */
     private final Map<String, List<String>> faults = new ConcurrentHashMap<>();
 
     /** The layers in the copy that could not be mended, by the timeline that owns them. */

@@ -29,7 +29,7 @@ final class FileRewrite {
         this.layers = layers;
     }
 
-    /** A file without written blocks need not exist in the data directory. */
+    /** Returns the new runs of a file. A file without written blocks need not exist in the data directory. */
     List<Run> apply(FileChange file, DirectoryChanges changes) throws IOException {
         String path = file.known().path();
         compaction.begin(file.known(), old);

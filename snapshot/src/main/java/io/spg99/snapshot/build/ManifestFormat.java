@@ -9,6 +9,6 @@ public enum ManifestFormat {
     /** Version 2 if the manifest has so many runs that it pays, and otherwise version 1. */
     VERSION_2_IF_LARGE,
 
-    /** As the previous one, and version 3 if some changed blocks can be stored as patches. */
+    /** Like {@link #VERSION_2_IF_LARGE}, but version 3 if some changed blocks can be stored as patches. */
     WITH_PATCHES
 }

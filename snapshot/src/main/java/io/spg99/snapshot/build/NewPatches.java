@@ -52,7 +52,7 @@ final class NewPatches implements Closeable {
     private final PatchQueue queue;
     private final int threads;
 
-    /** By the path of a patch file: the blocks whose patches are in the queue. */
+    /** The blocks whose patches are in the queue, by the path of their patch file. */
     private final Map<String, BitSet> queued = new HashMap<>();
 
     /** Room for the bases of one part each. New memory for every part would cost as much as its comparisons. */

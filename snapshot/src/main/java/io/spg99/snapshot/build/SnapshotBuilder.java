@@ -55,10 +55,10 @@ public final class SnapshotBuilder {
     private final Supplier<String> names;
 
     /**
-     * Which state the directory is in.
+     * The state that the directory is in, and how its snapshot is made.
      *
-     * @param redo   as in its {@code pg_control}
-     * @param clock  asked for each new object, so that nothing looks old while it is being made
+     * @param redo as in its {@code pg_control}
+     * @param clock asked for each new object, so that nothing looks old while it is being made
      * @param random makes the names of the new objects unique
      * @param compacts false if a client waits: the snapshot then stores only what has changed
      * @param threads how many make patches and compress at once; the result is the same for any number
@@ -131,8 +131,8 @@ public final class SnapshotBuilder {
      * Stores the next snapshot's objects, and returns its manifest. The cache has the bases of the previous snapshot
      * before the call, and those of the new one afterwards.
      *
-     * @param before the snapshot that the directory was made from, see {@link PostgresDirectory#hydrate} and {@link
-     *     SoftBasebackup#lay}
+     * @param before the snapshot that the directory was made from, see {@link PostgresDirectory#hydrate} and
+     *     {@link io.spg99.snapshot.SoftBasebackup#lay}
      * @param untouched the directory's content at that time
      * @param through its agent, if it is read through; no server runs there any more
      * @param scratch name for a temporary file of at most one layer, removed again. Patches get another beside it

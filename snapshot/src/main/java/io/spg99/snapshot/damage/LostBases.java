@@ -31,7 +31,7 @@ public final class LostBases {
     private final SnapshotReader original;
     private final Path scratch;
 
-    /** By position in the layer. */
+    /** The key is the position in the layer. */
     private final Map<Integer, Wanted> wanted = new TreeMap<>();
 
     private final BitSet found = new BitSet();

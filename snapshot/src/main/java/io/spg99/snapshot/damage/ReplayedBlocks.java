@@ -29,7 +29,7 @@ final class ReplayedBlocks {
     private final SnapshotReader again;
     private final PatchEncoder encoder = new PatchEncoder();
 
-    /** By position in the layer. */
+    /** The key is the position in the layer. */
     private final Map<Integer, Place> places = new HashMap<>();
 
     /** @param again a snapshot with the same end as {@code original}, which was made without this layer */

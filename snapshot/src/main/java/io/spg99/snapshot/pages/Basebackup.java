@@ -43,7 +43,7 @@ public final class Basebackup {
     private final String prewarmList;
     private final NavigableMap<String, byte[]> objects;
 
-    /** By key and offset. The parts of one object neither overlap nor touch. */
+    /** The copied parts, by key and offset. The parts of one object neither overlap nor touch. */
     private final NavigableMap<String, NavigableMap<Long, byte[]>> parts;
 
     private Basebackup(boolean startObject, String snapshot, String prewarmList, Builder copies) {

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What a Pageserver answers for computes. All methods block. Each throws {@link FileNotFoundException} if object
- * storage lacks the object; after any other failure the caller asks object storage itself.
+ * What a Pageserver answers for computes. All methods block. Each throws {@link java.io.FileNotFoundException} if
+ * object storage lacks the object; after any other failure the caller asks object storage itself.
  */
 public interface PageService {
 

@@ -29,7 +29,7 @@ public final class PatchEncoder {
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    /** By the hash of a key: its first offset in the base. */
+    /** The first offset of each key in the base, by the key's hash. */
     private final short[] offsets = new short[1 << HASH_BITS];
 
     private final ByteBuffer patch = ByteBuffer.allocate(BLOCK).order(ByteOrder.LITTLE_ENDIAN);

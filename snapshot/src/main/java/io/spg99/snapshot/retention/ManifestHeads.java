@@ -68,7 +68,7 @@ public final class ManifestHeads {
 
     private final int parallel;
 
-    /** By the manifest's key. */
+    /** The key is the manifest's object key. */
     private final RecentlyUsed<String, Head> remembered =
             new RecentlyUsed<>(CAPACITY, head -> OVERHEAD + head.objects().size(), System::nanoTime);
 

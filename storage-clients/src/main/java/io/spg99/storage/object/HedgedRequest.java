@@ -138,7 +138,7 @@ final class HedgedRequest implements ExecutableHttpRequest {
         }
     }
 
-    /** The server may throttle a copy, while the original still succeeds. */
+    /** The server may refuse a copy as one too many or as a conflict, while the original still succeeds. */
     private static boolean isFinal(int status) {
         return status < SERVER_ERRORS && status != TOO_MANY_REQUESTS && status != S3ObjectStore.CONFLICT;
     }

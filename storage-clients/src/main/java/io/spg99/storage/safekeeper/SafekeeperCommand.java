@@ -22,7 +22,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * the end       Detach(g) -> Detached | Delete -> Deleted
  * </pre>
  *
- * Every command that names a generation lower than the promised one is answered with {@link Refused} (W2).
+ * Every command that names a generation lower than the promised one is answered with {@link SafekeeperReply.Refused}
+ * (W2).
  *
  * <p>A promise is given to an <em>owner</em>, which is a random token that each instance of a WAL quorum draws for
  * itself. A request for a generation that was promised to another owner is refused. So two owners never both have the

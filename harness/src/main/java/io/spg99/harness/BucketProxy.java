@@ -30,12 +30,15 @@ final class BucketProxy implements AutoCloseable {
     private static final int BUFFER_BYTES = 128 * 1024;
     private static final int BACKLOG = 1024;
 
-    /** A key of S3 has at most 1,024 bytes, and each of them at most three in a URL. */
+    /** An S3 key has at most 1,024 bytes, and each of them takes at most three in a URL. */
     private static final int LONGEST_LINE = 4096;
 
     private static final Pattern REQUEST_LINE = Pattern.compile("(GET|HEAD|PUT|POST|DELETE) (/\\S*) HTTP/1\\.1\r\n");
 
-    /** A thread wakes later than it asked to. It may make up for this much, or the bandwidth would be too low. */
+    /**
+     * A thread wakes later than it asked to. It may make up for this much delay, because otherwise the bandwidth would
+     * be too low.
+     */
     private static final long CATCH_UP_NANOS = Duration.ofMillis(1).toNanos();
 
     private final ServerSocketChannel listener;
@@ -150,7 +153,8 @@ final class BucketProxy implements AutoCloseable {
                     due = Math.max(due, System.nanoTime() - CATCH_UP_NANOS)
                             + buffer.remaining() * 1_000_000_000L / bytesPerSecond;
                     sleepUntil(due);
-                    // Before the write, so that the client's next request begins after this one has ended.
+                    // The bytes are counted before the write, so that the client's next request begins after this one
+                    // has ended.
                     count(buffer.remaining(), answers);
                     while (buffer.hasRemaining()) {
                         to.write(buffer);

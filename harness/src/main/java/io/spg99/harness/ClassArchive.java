@@ -37,7 +37,10 @@ final class ClassArchive {
 
     private ClassArchive() {}
 
-    /** This JVM's class path without directories, which such an archive cannot have: what the tests themselves are made of. */
+    /**
+     * Returns this JVM's class path without its directories, which a class archive cannot have. They hold the tests'
+     * own classes.
+     */
     static String jars() {
         return entries(System.getProperty("java.class.path"))
                 .filter(entry -> !Files.isDirectory(Path.of(entry)))
@@ -53,7 +56,7 @@ final class ClassArchive {
         return classPath.equals(jars()) ? optionsOfBuild(classPath) : List.of("-cp", classPath);
     }
 
-    /** The same with an archive for any class path. */
+    /** Like {@link #options}, but with an archive for any class path. */
     static List<String> optionsOfBuild(String classPath) throws IOException {
         Optional<Path> archive = of(classPath);
         if (archive.isEmpty()) {

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** {@code spg99 node --config FILE} as a child process, on a machine of its own or not. */
+/** Runs {@code spg99 node --config FILE} as a child process, which may be on a machine of its own. */
 public final class ClusterNodeProcess implements AutoCloseable {
 
-    /** To whoever started it: start it again. */
+    /** With this exit code, a node asks its parent to start it again. */
     private static final int START_AGAIN = 75;
 
     /**
@@ -33,7 +33,7 @@ public final class ClusterNodeProcess implements AutoCloseable {
     private final Path config;
     private final URI ready;
 
-    /** Of another build; this one if it is empty. */
+    /** The class path of another build; empty for this build. */
     private Optional<String> classPath;
 
     private Process process;
@@ -50,8 +50,8 @@ public final class ClusterNodeProcess implements AutoCloseable {
     }
 
     /**
-     * @param wrapper program, with its arguments, that becomes the node
-     * @param host    of its status port
+     * @param wrapper the command that executes the node
+     * @param host the host of its status port
      */
     public static ClusterNodeProcess start(List<String> wrapper, Path config, String host) throws IOException {
         return start(wrapper, FOR_LITTLE_DATA, config, host, Optional.empty());
@@ -74,12 +74,12 @@ public final class ClusterNodeProcess implements AutoCloseable {
         Process begun = classPath.isPresent()
                 ? JavaProcess.start(wrapper, classPath.get(), options, arguments)
                 : JavaProcess.start(wrapper, Map.of(), options, arguments);
-        // What it says goes nowhere, but must go.
+        // The output is not used, but must be read so that the process does not block.
         ProcessOutput.of(begun);
         return begun;
     }
 
-    /** Whether all that it is there for works. One that has ended to be started again is. */
+    /** Returns true if the node is ready. It first restarts a node that has exited to ask for that. */
     public boolean isReady() {
         try {
             if (!process.isAlive() && process.exitValue() == START_AGAIN) {
@@ -99,13 +99,13 @@ public final class ClusterNodeProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** SIGKILL, for the node's children too: they would be told to end in order. */
+    /** Sends SIGKILL to the node and to its children, which would otherwise get a signal to stop cleanly. */
     public void kill() {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         ChildProcess.kill(process, "the node");
     }
 
-    /** SIGTERM, and waits for the orderly end. */
+    /** Sends SIGTERM, and waits for the clean shutdown. */
     public void stop() {
         ChildProcess.stop(process, "the node");
     }
@@ -116,7 +116,7 @@ public final class ClusterNodeProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** After it has ended. */
+    /** Starts the node again after it has ended. */
     public void startAgain() {
         try {
             process = begin();
@@ -126,9 +126,9 @@ public final class ClusterNodeProcess implements AutoCloseable {
     }
 
     /**
-     * The same, with another build.
+     * Starts the node again with another build.
      *
-     * @param other class path; this build if it is empty
+     * @param other its class path; empty for this build
      */
     public void startAgain(Optional<String> other) {
         classPath = other;

@@ -43,7 +43,7 @@ public final class DevProcess implements AutoCloseable {
         return start(data, Map.of(), options);
     }
 
-    /** @param environment beside this JVM's */
+    /** @param environment the variables to add to this JVM's */
     public static DevProcess start(Path data, Map<String, String> environment, String... options) {
         try {
             return ready(launch(List.of(), data, environment, options), data);
@@ -85,17 +85,17 @@ public final class DevProcess implements AutoCloseable {
         return launch(List.of(), data, Map.of(), options);
     }
 
-    /** @param wrapper program, with its arguments, that becomes {@code dev} */
+    /** @param wrapper the command that executes {@code dev} */
     public static Process launch(List<String> wrapper, Path data, String... options) throws IOException {
         return launch(wrapper, data, Map.of(), options);
     }
 
-    /** The same as {@link OrdinaryUser}. */
+    /** Starts {@code dev} as an {@link OrdinaryUser}, without waiting. */
     public static Process launch(OrdinaryUser user, Path data, String... options) throws IOException {
         return JavaProcess.start(user.become(), user.classPath(), List.of("-Xmx1g"), command(data, options));
     }
 
-    /** @param environment beside this JVM's */
+    /** @param environment the variables to add to this JVM's */
     public static Process launch(List<String> wrapper, Path data, Map<String, String> environment, String... options)
             throws IOException {
         List<String> jvm = new ArrayList<>(List.of("-Xmx1g"));
@@ -186,7 +186,7 @@ public final class DevProcess implements AutoCloseable {
         return kilobytes("VmRSS:");
     }
 
-    /** The most of it since the start, or since {@link #forgetPeak}. */
+    /** Returns the peak memory since the start, or since {@link #forgetPeak}. */
     public long peakKilobytes() throws IOException {
         return kilobytes("VmHWM:");
     }
@@ -203,12 +203,12 @@ public final class DevProcess implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** SIGTERM, and waits for the orderly end. */
+    /** Sends SIGTERM, and waits for the clean shutdown. */
     public void stop() {
         ChildProcess.stop(process, "dev");
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL. */
     public void kill() {
         ChildProcess.kill(process, "dev");
     }
@@ -230,7 +230,10 @@ public final class DevProcess implements AutoCloseable {
         return reachable(Files.createTempDirectory("spg99-"));
     }
 
-    /** The same for a test that needs syncs to take time. The system's temporary directory may be in memory. */
+    /**
+     * Returns a temporary directory on a disk, for a test that needs syncs to take time. The system's temporary
+     * directory may be in memory.
+     */
     public static Path directoryOnDisk() throws IOException {
         return reachable(Files.createTempDirectory(Path.of("/var/tmp"), "spg99-"));
     }

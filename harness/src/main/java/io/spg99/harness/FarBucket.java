@@ -59,7 +59,7 @@ public final class FarBucket implements AutoCloseable {
         return server.environment("http://127.0.0.1:" + proxy.port(), prefix);
     }
 
-    /** The same as lines for a node's file. */
+    /** Returns the same settings as lines for a node's file. */
     public String settings(String prefix) {
         return server.settings("http://127.0.0.1:" + proxy.port(), prefix);
     }
@@ -77,7 +77,7 @@ public final class FarBucket implements AutoCloseable {
     /**
      * The logged requests that began between two values of {@link System#nanoTime}, in the order of their arrival.
      *
-     * @param part of their target, such as the ID of a timeline
+     * @param part a part of their target, such as the ID of a timeline
      */
     public List<BucketRequest> requests(String part, long from, long to) {
         return proxy.requests(part).stream()

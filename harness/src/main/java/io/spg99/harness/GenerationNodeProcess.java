@@ -21,7 +21,7 @@ public final class GenerationNodeProcess implements AutoCloseable {
      * Starts a node for the platform in {@code data}, and waits until it has joined.
      *
      * @param own the node's directory, which PostgreSQL's user can reach
-     * @param wrapper program, with its arguments, that becomes the node
+     * @param wrapper the command that executes the node
      * @param options further options of {@code spg99 node}
      */
     public static GenerationNodeProcess start(
@@ -46,12 +46,12 @@ public final class GenerationNodeProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL. */
     public void kill() {
         ChildProcess.kill(process, "the node");
     }
 
-    /** SIGTERM, and waits for the orderly end. */
+    /** Sends SIGTERM, and waits for the clean shutdown. */
     public void stop() {
         ChildProcess.stop(process, "the node");
     }

@@ -24,14 +24,15 @@ public final class InstalledPackage {
         this.cache = cache;
     }
 
-    /** Empty where none was made: that needs GNU tar. */
+    /** Returns empty if the build has made no package, for which it needs GNU tar. */
     public static synchronized Optional<InstalledPackage> find() throws IOException {
         Optional<Path> archive = made(".tar.gz");
         Optional<Path> place = Prepared.directory("package");
         if (archive.isEmpty() || place.isEmpty()) {
             return Optional.empty();
         }
-        // Those of other builds have the same version, and files of the same age.
+        // The packages of other builds have the same version, and files with the same times, so the archive's time
+        // tells them apart.
         Path home = place.get()
                 .resolve(String.valueOf(Files.getLastModifiedTime(archive.get()).toMillis()));
         if (!Files.exists(home)) {
@@ -46,7 +47,7 @@ public final class InstalledPackage {
         return Optional.of(new InstalledPackage(home, place.get().resolve("cache")));
     }
 
-    /** A package that this build has made, by how its name ends. */
+    /** Finds a package that this build has made, by the end of its name. */
     public static Optional<Path> made(String ending) throws IOException {
         String directory = System.getProperty(MADE);
         if (directory == null || !Files.isDirectory(Path.of(directory))) {
@@ -63,9 +64,9 @@ public final class InstalledPackage {
     }
 
     /**
-     * Makes the launcher start as a test wants it to, whoever calls it.
+     * Sets the launcher's variables as a test needs them, whatever the caller's environment is.
      *
-     * @param options of its JVMs
+     * @param options the options of its JVMs
      */
     public void configure(Map<String, String> environment, List<String> options) {
         environment
@@ -74,9 +75,9 @@ public final class InstalledPackage {
         environment.put("SPG99_JAVA_HOME", System.getProperty("java.home"));
         environment.put("SPG99_CACHE", cache.toString());
         environment.put("SPG99_JAVA_OPTS", String.join(" ", options));
-        // What a first start records for later ones takes longer than most tests.
+        // The training run of a first start takes longer than most tests.
         environment.put("SPG99_TRAINING", "off");
-        // The order of jars, too.
+        // The locale also decides the order of the jars.
         environment.put("LC_ALL", "C.UTF-8");
     }
 }

@@ -14,14 +14,14 @@ public final class JavaProcess {
 
     private JavaProcess() {}
 
-    /** @param options of this JVM, beside those that it takes over; the last one counts */
+    /** @param options the new JVM's options, in addition to the inherited ones; the last one counts */
     public static Process start(List<String> options, List<String> arguments) throws IOException {
         return start(List.of(), Map.of(), options, arguments);
     }
 
     /**
-     * @param wrapper     program, with its arguments, that becomes the JVM
-     * @param environment beside this JVM's
+     * @param wrapper the command that executes the JVM
+     * @param environment the variables to add to this JVM's
      */
     public static Process start(
             List<String> wrapper, Map<String, String> environment, List<String> options, List<String> arguments)
@@ -31,7 +31,7 @@ public final class JavaProcess {
         return builder.redirectErrorStream(true).start();
     }
 
-    /** @param classPath instead of this JVM's */
+    /** @param classPath replaces this JVM's class path */
     public static Process start(List<String> wrapper, String classPath, List<String> options, List<String> arguments)
             throws IOException {
         return new ProcessBuilder(command(wrapper, classPath, options, arguments))
@@ -74,7 +74,7 @@ public final class JavaProcess {
         return options;
     }
 
-    /** Those of this JVM that a JVM started from here is to have as well. */
+    /** Returns the options of this JVM that its child JVMs inherit. */
     static List<String> ownOptions() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(option ->

@@ -13,17 +13,17 @@ import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a directory holds that running programs write to: {@link Files#walk} fails if a file goes while it looks. */
+/** Lists a directory that running programs write to. {@link Files#walk} would fail if a file disappears meanwhile. */
 public final class LiveTree {
 
     private LiveTree() {}
 
-    /** The directory itself and all below it, but for what went meanwhile. */
+    /** Returns the directory and everything below it, except what has disappeared meanwhile. */
     public static List<Path> paths(Path root) throws IOException {
         return paths(root, Integer.MAX_VALUE);
     }
 
-    /** The directory itself and what is at most {@code depth} levels below it, but for what went meanwhile. */
+    /** Like {@link #paths(Path)}, but at most {@code depth} levels deep. */
     public static List<Path> paths(Path root, int depth) throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(root, EnumSet.noneOf(FileVisitOption.class), depth, new SimpleFileVisitor<>() {

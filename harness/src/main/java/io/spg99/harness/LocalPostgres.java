@@ -31,7 +31,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Stock PostgreSQL over a local directory, as one would run it without SPG99: the yardstick of the benchmarks. */
+/** Runs stock PostgreSQL on a local directory, as one would without SPG99. It is the baseline of the benchmarks. */
 public final class LocalPostgres implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -104,7 +104,7 @@ public final class LocalPostgres implements AutoCloseable {
                 LIMIT.multipliedBy(10));
     }
 
-    /** So many servers that have what this one has, which must be stopped; {@code directory} is new. */
+    /** Makes this many copies of this server, which must be stopped. The {@code directory} must be new. */
     public List<LocalPostgres> copies(Path directory, int count) throws IOException {
         user.createPrivateDirectory(directory);
         Set<Integer> ports = new HashSet<>();
@@ -128,10 +128,10 @@ public final class LocalPostgres implements AutoCloseable {
     }
 
     /**
-     * A copy of this server, which must be stopped, as its hot standby; it streams from it once both run.
+     * Copies this server, which must be stopped, as its hot standby. The standby streams from it once both run.
      *
-     * @param directory its own, new
-     * @param name      its {@code application_name} at the primary
+     * @param directory a new directory for the standby
+     * @param name its {@code application_name} at the primary
      */
     public LocalPostgres standby(Path directory, String name) throws IOException {
         LocalPostgres standby = copy(directory, ReservedPorts.next());
@@ -144,7 +144,7 @@ public final class LocalPostgres implements AutoCloseable {
     /**
      * Copies this server, which must be running, with the machine's {@code pg_basebackup}. The copy is not started.
      *
-     * @param directory its own, new
+     * @param directory a new directory for the copy
      */
     public LocalPostgres baseBackup(Path directory, Duration limit) throws IOException {
         Path program = MeasuredBuild.client("pg_basebackup");
@@ -166,11 +166,11 @@ public final class LocalPostgres implements AutoCloseable {
     }
 
     /**
-     * A copy of this server, which must be stopped, without its relation files.
+     * Copies this server, which must be stopped, without its relation files.
      *
-     * @param directory   its own, new
-     * @param environment of its processes
-     * @param sizes       is given the files that are missing, and their sizes in blocks
+     * @param directory a new directory for the copy
+     * @param environment the variables of its processes
+     * @param sizes is given the files that are missing, and their sizes in blocks
      */
     public LocalPostgres withoutRelations(
             Path directory, Map<String, String> environment, Map<RelationFile, Integer> sizes) throws IOException {
@@ -244,12 +244,12 @@ public final class LocalPostgres implements AutoCloseable {
         return started;
     }
 
-    /** A setting for the next {@link #start}. */
+    /** Changes a setting for the next {@link #start}. */
     public void set(String name, String value) {
         settings.put(name, value);
     }
 
-    /** TLS for whoever asks for it, from the next {@link #start} on. Its files can be read as the server's user. */
+    /** Offers TLS from the next {@link #start} on. The server's user can read the certificate's files. */
     public void useTls(TlsIdentity identity) throws IOException {
         user.writePrivate(certificate(), Files.readAllBytes(identity.certificate()));
         user.writePrivate(key(), Files.readAllBytes(identity.key()));
@@ -266,7 +266,7 @@ public final class LocalPostgres implements AutoCloseable {
         return socketDirectory().resolve("server.key");
     }
 
-    /** Where its Unix socket is. */
+    /** Returns the directory of its Unix socket. */
     public Path socketDirectory() {
         return Objects.requireNonNull(data.getParent());
     }
@@ -292,12 +292,12 @@ public final class LocalPostgres implements AutoCloseable {
                 "PGDATABASE", "postgres");
     }
 
-    /** Fast shutdown, and waits for it. */
+    /** Performs a fast shutdown, and waits for it. */
     public void stop() throws IOException {
         stop(PostgresProcess.Stop.FAST);
     }
 
-    /** Immediate shutdown, and waits for it. The next start replays the WAL since the last checkpoint. */
+    /** Performs an immediate shutdown, and waits for it. The next start replays the WAL since the last checkpoint. */
     public void crash() throws IOException {
         stop(PostgresProcess.Stop.IMMEDIATE);
     }

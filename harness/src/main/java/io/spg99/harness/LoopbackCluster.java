@@ -96,7 +96,7 @@ public final class LoopbackCluster implements AutoCloseable {
 
     /** Starts the next node, and does not wait until it is ready. */
     public void add(int node, String settings, Optional<String> otherBuild) throws IOException {
-        // PostgreSQL's user passes through.
+        // PostgreSQL's user must be able to pass through these directories.
         for (Path directory : List.of(root, data(node))) {
             Files.setPosixFilePermissions(
                     Files.createDirectories(directory), PosixFilePermissions.fromString("rwx--x--x"));
@@ -116,7 +116,7 @@ public final class LoopbackCluster implements AutoCloseable {
                 List.of(), ClusterNodeProcess.FOR_LITTLE_DATA, config, address(node), otherBuild));
     }
 
-    /** The nodes share one machine, so none is removed for being late. That changes no interval. */
+    /** The nodes share one machine, so the settings keep a late node from being removed. They change no interval. */
     private String configuration(int node) {
         return """
                 spg99 {
@@ -148,7 +148,7 @@ public final class LoopbackCluster implements AutoCloseable {
         }
     }
 
-    /** @param node from 1 on */
+    /** @param node its number, from 1 */
     public String address(int node) {
         return subnet + node;
     }
@@ -157,7 +157,7 @@ public final class LoopbackCluster implements AutoCloseable {
         return nodes.get(node - 1);
     }
 
-    /** Stops a node in order. */
+    /** Stops a node cleanly. */
     public void stop(int node) {
         nodes.get(node - 1).stop();
     }
@@ -170,7 +170,7 @@ public final class LoopbackCluster implements AutoCloseable {
         return data(1).resolve("pki").resolve("ca.crt");
     }
 
-    /** The first node's. */
+    /** Returns a client of the first node's API. */
     public ApiClient api() {
         return ApiClient.secured("https://" + address(1) + ":8443", MachineCluster.key(data(1)), authority());
     }

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 /**
  * A platform of eight machines: {@link #CONTROLS three} with control and compute, three with a Safekeeper and a
  * Pageserver, and two Gateways. The first makes the platform, the others join with tokens. Their object storage is a
- * MinIO server on a ninth one, or a directory where that program is not installed. Others lie idle until they
+ * MinIO server on a ninth one, or a directory where that program is not installed. Spare machines are idle until they
  * {@linkplain #replace replace} one.
  */
 public final class MachineCluster implements AutoCloseable {
@@ -37,14 +37,14 @@ public final class MachineCluster implements AutoCloseable {
     /** The machines that begin with a Safekeeper and a Pageserver. */
     public static final List<Integer> STORAGE_NODES = List.of(4, 5, 6);
 
-    /** The first of two. */
+    /** The number of the first of the two Gateway machines. */
     public static final int GATEWAY = 7;
 
     public static final int ALL = 8;
 
     /**
-     * Settings for nodes that share the processors of one machine: none is lost because it was late, and what they tell each other all the
-     * time, a third of a processor with the usual interval, is left to tests.
+     * Settings for nodes that share the processors of one machine. No node is removed for being late. Heartbeats are
+     * rarer too, because they would take a third of a processor at the usual interval.
      */
     public static final String PATIENT = """
             pekko.cluster.failure-detector {
@@ -55,7 +55,7 @@ public final class MachineCluster implements AutoCloseable {
 
     private static final int STORAGE = ALL + 1;
 
-    /** Since a machine has joined, when its certificates are due for new ones. */
+    /** This long after a machine has joined, its certificates are due for renewal. */
     private static final Duration LONG_AGO = Duration.ofDays(700);
 
     private static final String OWN_DISK =
@@ -84,16 +84,19 @@ public final class MachineCluster implements AutoCloseable {
     }
 
     /**
-     * Starts all nodes and returns when they are ready. Needs what {@link Machines#allowed} says.
+     * Starts all nodes and returns when they are ready. It requires {@link Machines#allowed}.
      *
-     * @param root     a directory of its own, which {@link #close} deletes
+     * @param root a directory of its own, which {@link #close} deletes
      * @param settings lines of HOCON for every node
      */
     public static MachineCluster start(Path root, String settings) throws IOException {
         return start(root, settings, 0);
     }
 
-    /** @param disk megabytes that PostgreSQL servers have on each control node, in memory; 0 for as much as there is on the real one */
+    /**
+     * @param disk the megabytes of a disk in memory for the PostgreSQL servers of each control node; 0 to use the real
+     *     disk
+     */
     public static MachineCluster start(Path root, String settings, int disk) throws IOException {
         return start(root, settings, disk, ClusterNodeProcess.FOR_LITTLE_DATA);
     }
@@ -130,10 +133,10 @@ public final class MachineCluster implements AutoCloseable {
         Machines.remove(STORAGE + CONTROLS);
     }
 
-    /** @param place whose, of the eight, the machine takes */
+    /** @param place which of the eight machines this one is, or replaces */
     private void install(int machine, int place) throws IOException {
         Path data = Files.createDirectories(data(machine));
-        // PostgreSQL's user passes through.
+        // PostgreSQL's user must be able to pass through this directory.
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x--x"));
         if (storage.isEmpty()) {
             Files.createSymbolicLink(data.resolve("objects"), Files.createDirectories(root.resolve("objects")));
@@ -143,14 +146,17 @@ public final class MachineCluster implements AutoCloseable {
 
     private boolean hasAuthority() {
         try {
-            // It may say that it waits for the others, but it makes tokens.
+            // The node may still report that it waits for the others, but it already creates tokens.
             return Files.exists(authority()) && api(1).get("/v2/health").status() > 0;
         } catch (UncheckedIOException e) {
             return false;
         }
     }
 
-    /** As {@code spg99 join} does, without a JVM of its own for each; this one reaches all machines, over their bridge. */
+    /**
+     * Joins a machine as {@code spg99 join} does, but without a JVM for each. This JVM reaches all machines over their
+     * bridge.
+     */
     private void join(int machine) throws IOException {
         String token =
                 api(1).post("/v2/nodes/tokens", "{}").body().path("token").asText();
@@ -193,9 +199,9 @@ public final class MachineCluster implements AutoCloseable {
     }
 
     /**
-     * A machine is lost for good, and an empty one with another address gets its place.
+     * Loses a machine for good, and replaces it with an empty one that has another address.
      *
-     * @return the new one, whose node may not be ready
+     * @return the new machine, whose node may not be ready
      */
     public int replace(int machine) throws IOException {
         machines.kill(machine);
@@ -238,12 +244,12 @@ public final class MachineCluster implements AutoCloseable {
                         wrapper, jvmOptions, config(machine), machines.address(machine), Optional.empty()));
     }
 
-    /** A control node's, as its own processes see it. */
+    /** Returns a control node's directory for PostgreSQL, as its own processes see it. */
     public Path postgresDirectory(int machine) {
         return data(machine).resolve("postgres");
     }
 
-    /** Fails if it takes longer than minutes. */
+    /** Waits until all nodes are ready, and fails after some minutes. */
     public void awaitAllReady() {
         await("nodes that are ready", this::notReady);
     }
@@ -268,17 +274,20 @@ public final class MachineCluster implements AutoCloseable {
                 .toList();
     }
 
-    /** @param machine from 1 on */
+    /** @param machine its number, from 1 */
     public ClusterNodeProcess node(int machine) {
         return Objects.requireNonNull(nodes.get(machine));
     }
 
-    /** All those that are to run. */
+    /** Returns all nodes that are expected to run. */
     public List<ClusterNodeProcess> nodes() {
         return List.copyOf(nodes.values());
     }
 
-    /** It is not expected to be ready until it is {@link #bringBack brought back}; whether it runs is the caller's affair. */
+    /**
+     * Stops expecting a node to be ready until it is {@link #bringBack brought back}. The caller decides whether it
+     * runs.
+     */
     public ClusterNodeProcess leaveOut(int machine) {
         return Objects.requireNonNull(nodes.remove(machine));
     }
@@ -296,7 +305,7 @@ public final class MachineCluster implements AutoCloseable {
         return machines;
     }
 
-    /** A control node's. */
+    /** Returns a client of a control node's API. */
     public ApiClient api(int machine) {
         return ApiClient.secured("https://" + machines.address(machine) + ":8443", key(data(1)), authority());
     }
@@ -313,17 +322,17 @@ public final class MachineCluster implements AutoCloseable {
         }
     }
 
-    /** What a machine shows others that it is a member with. */
+    /** Returns the file of a machine's member certificate. */
     public Path memberCertificate(int machine) {
         return data(machine).resolve("pki").resolve(TlsIdentity.MEMBER + ".crt");
     }
 
-    /** Certificate of the platform's authority. */
+    /** Returns the file of the platform's CA certificate. */
     public Path authority() {
         return data(1).resolve("pki").resolve("ca.crt");
     }
 
-    /** @param gateway machines, in the order in which a client tries them */
+    /** @param gateway the Gateways' machines, in the order in which a client tries them */
     public String jdbcUrl(String database, int... gateway) {
         StringBuilder hosts = new StringBuilder();
         for (int machine : gateway) {
@@ -338,9 +347,9 @@ public final class MachineCluster implements AutoCloseable {
     }
 
     /**
-     * Where a database's writer is.
+     * Returns the machine of a database's writer.
      *
-     * @param asked a control node that is there
+     * @param asked a running control node
      */
     public int writersMachine(int asked, String tenant, String database) {
         // The API answers 503 for as long as the system database is starting on another machine.

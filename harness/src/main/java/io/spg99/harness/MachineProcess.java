@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A machine of a cluster, as far as a process with a loopback address and a data directory of its own is one: {@code spg99 join} and
- * {@code spg99 node} with a file that says all.
+ * Stands in for a machine of a cluster, as a process with its own loopback address and data directory. It runs {@code
+ * spg99 join} and {@code spg99 node} with a complete settings file.
  */
 public final class MachineProcess implements AutoCloseable {
 
@@ -34,7 +34,7 @@ public final class MachineProcess implements AutoCloseable {
     /**
      * Writes the machine's file; nothing runs yet.
      *
-     * @param settings lines of HOCON beside name and data directory
+     * @param settings lines of HOCON in addition to the name and the data directory
      */
     public static MachineProcess make(Path directory, String name, String settings) throws IOException {
         Path data = directory.resolve(name);
@@ -47,7 +47,7 @@ public final class MachineProcess implements AutoCloseable {
         return data;
     }
 
-    /** What {@code spg99 join} has left. */
+    /** The exit code and the output of {@code spg99 join}. */
     public record Joined(int exitCode, String output) {}
 
     public Joined join(String token) throws IOException, InterruptedException {
@@ -72,7 +72,7 @@ public final class MachineProcess implements AutoCloseable {
         output.orElseThrow().await(words, limit);
     }
 
-    /** SIGTERM, without waiting: {@link #close} does that. */
+    /** Sends SIGTERM without waiting. {@link #close} waits. */
     public void stop() {
         process.ifPresent(Process::destroy);
     }

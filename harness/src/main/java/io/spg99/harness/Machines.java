@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Network namespaces on one bridge, each with an address as a machine has one. A cable that is cut tells neither end. */
+/**
+ * Network namespaces on one bridge, each with its own address like a machine. Neither end is told when a link is cut.
+ */
 public final class Machines implements AutoCloseable {
 
     private static final String NOBODY = "02:00:00:00:00:99";
@@ -22,7 +24,7 @@ public final class Machines implements AutoCloseable {
         this.count = count;
     }
 
-    /** Whether this process may make them. */
+    /** Returns true if this process may create network namespaces. */
     public static boolean allowed() {
         String name = "spg99probe" + ProcessHandle.current().pid();
         return Program.succeeds("ip", "netns", "add", name) && Program.succeeds("ip", "netns", "delete", name);
@@ -63,17 +65,17 @@ public final class Machines implements AutoCloseable {
         return prefix + "-" + machine;
     }
 
-    /** @param machine from 1 on */
+    /** @param machine its number, from 1 */
     public String address(int machine) {
         return "10.98." + subnet + "." + machine;
     }
 
-    /** What becomes a program on it. */
+    /** Returns the command that executes a program on this machine. */
     public List<String> wrapper(int machine) {
         return List.of("ip", "netns", "exec", name(machine));
     }
 
-    /** No packet comes to it or from it. */
+    /** Cuts a machine off, so that no packet reaches or leaves it. */
     public void cut(int machine) throws IOException {
         ip("-n", name(machine), "link", "set", "eth0", "down");
     }
@@ -82,9 +84,9 @@ public final class Machines implements AutoCloseable {
         ip("-n", name(machine), "link", "set", "eth0", "up");
     }
 
-    /** No packet comes from one to the other or back; what others are told by both stays as it is. */
+    /** Drops all packets between two machines. Both still reach all others. */
     public void part(int one, int other) throws IOException {
-        // A frame to nobody: unlike a route that leads nowhere, it tells the sender nothing.
+        // The frames go to an address that nobody has. Unlike a missing route, that gives the sender no error.
         ip("-n", name(one), "neigh", "replace", address(other), "lladdr", NOBODY, "nud", "permanent", "dev", "eth0");
         ip("-n", name(other), "neigh", "replace", address(one), "lladdr", NOBODY, "nud", "permanent", "dev", "eth0");
     }
@@ -94,12 +96,12 @@ public final class Machines implements AutoCloseable {
         ip("-n", name(other), "neigh", "delete", address(one), "dev", "eth0");
     }
 
-    /** Ends all that runs on it at once, as a loss of power does. */
+    /** Kills all processes of a machine at once, as a power loss does. */
     public void kill(int machine) throws IOException {
         signal(machine, ProcessSignal.KILL);
     }
 
-    /** All that runs on it stands still. */
+    /** Suspends all processes of a machine. */
     public void freeze(int machine) throws IOException {
         signal(machine, ProcessSignal.STOP);
     }

@@ -11,7 +11,7 @@ import java.util.List;
 /** Names the main class of the server program in any build that tests and benchmarks start. */
 public final class MainClass {
 
-    /** Releases up to 0.6.0 have this one. */
+    /** Releases up to 0.6.0 have this main class. */
     public static final String FORMER = "io.spg99.cluster.cli.Main";
 
     private MainClass() {}

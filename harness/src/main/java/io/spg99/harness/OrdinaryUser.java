@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A user without rights, for a program that root starts; has a class path it can read, wherever this JVM's is. */
+/**
+ * An unprivileged user, for a program that root starts. It gets a class path that it can read, wherever this JVM's is.
+ */
 public final class OrdinaryUser {
 
-    /** That of {@code nobody}. */
+    /** The user ID of {@code nobody}. */
     private static final int ID = 65534;
 
     private final String classPath;
@@ -48,7 +50,7 @@ public final class OrdinaryUser {
         return Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0);
     }
 
-    /** Where there is no setpriv, too, it does not. */
+    /** Returns true if this user can run Java. It returns false also if setpriv is missing. */
     private static boolean runsJava() {
         List<String> command = new ArrayList<>(credentials());
         command.addAll(List.of(JavaProcess.java(), "-version"));

@@ -36,7 +36,7 @@ public final class PostgresProcesses {
                 .toList();
     }
 
-    /** What a PostgreSQL process says that it does; empty if it is gone. */
+    /** Returns the title of a PostgreSQL process, which says what it does; empty if the process is gone. */
     public static String title(long pid) {
         try {
             return Files.readString(Path.of("/proc/" + pid + "/cmdline"));
@@ -76,7 +76,10 @@ public final class PostgresProcesses {
         }
     }
 
-    /** Of a PostgreSQL process that is its data directory; empty if the process has ended, or is not ours to look at. */
+    /**
+     * Returns a process's working directory, which for PostgreSQL is its data directory. It is empty if the process has
+     * ended, or may not be inspected.
+     */
     public static Path workingDirectory(long pid) {
         try {
             return Files.readSymbolicLink(Path.of("/proc/" + pid + "/cwd"));

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
-/** MinIO with one bucket: object storage as clusters have it. */
+/** Runs MinIO with one bucket, as the object storage of a cluster. */
 public final class S3Server implements AutoCloseable {
 
     static final String PROGRAM = "minio";
@@ -39,10 +39,10 @@ public final class S3Server implements AutoCloseable {
     }
 
     /**
-     * Returns when it answers.
+     * Starts MinIO, and returns when it answers.
      *
-     * @param machine   where it is to run
-     * @param directory for what it stores
+     * @param machine the machine on which it runs
+     * @param directory the directory for its objects
      * @return empty if the program is not installed
      */
     public static Optional<S3Server> start(Machines machines, int machine, Path directory) throws IOException {
@@ -87,7 +87,7 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    /** For a node's file. */
+    /** Returns the settings for a node's file. */
     public String settings() {
         return settings(endpoint, "");
     }

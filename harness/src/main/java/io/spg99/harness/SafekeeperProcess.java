@@ -23,12 +23,12 @@ public final class SafekeeperProcess implements AutoCloseable {
     }
 
     /**
-     * What is special about a Safekeeper's process.
+     * The special options of a Safekeeper's process.
      *
-     * @param wrapper     program, with its arguments, that becomes the Safekeeper
-     * @param environment beside this process's
-     * @param jvm         options of its JVM
-     * @param node        options of {@code spg99 node}
+     * @param wrapper the command that executes the Safekeeper
+     * @param environment the variables to add to this process's
+     * @param jvm the options of its JVM
+     * @param node the options of {@code spg99 node}
      */
     public record Special(List<String> wrapper, Map<String, String> environment, List<String> jvm, List<String> node) {
         public static final Special NOTHING = new Special(List.of(), Map.of(), List.of(), List.of());
@@ -107,22 +107,22 @@ public final class SafekeeperProcess implements AutoCloseable {
         return this;
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL. */
     public void kill() {
         ChildProcess.kill(process, "the Safekeeper");
     }
 
-    /** SIGSTOP: its connections stay, and nothing comes from it any more. */
+    /** Sends SIGSTOP. Its connections stay open, but it sends nothing any more. */
     public void freeze() throws IOException {
         ProcessSignal.STOP.send(pid());
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT. */
     public void thaw() throws IOException {
         ProcessSignal.CONT.send(pid());
     }
 
-    /** SIGTERM to all of them at once, and waits for their orderly end. */
+    /** Sends SIGTERM to all of them at once, and waits for their clean shutdown. */
     public static void stopAll(Collection<SafekeeperProcess> safekeepers) {
         safekeepers.forEach(safekeeper -> safekeeper.process.destroy());
         safekeepers.forEach(safekeeper -> ChildProcess.awaitEnd(safekeeper.process, "the Safekeeper"));

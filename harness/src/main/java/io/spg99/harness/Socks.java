@@ -43,7 +43,7 @@ public final class Socks {
                 List.of(
                         "-DsocksProxyHost=" + proxy.getHostString(),
                         "-DsocksProxyPort=" + proxy.getPort(),
-                        // Java would leave out the loopback interface.
+                        // By default, Java would bypass the proxy for the loopback interface.
                         "-DsocksNonProxyHosts="),
                 List.of("--tcp-only"));
     }

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 
-/** What the agent of a running generation sees: it is superuser over the compute's own Unix socket, and at its files. */
+/**
+ * Gives a test the access of a running generation's agent: the superuser's login over the compute's Unix socket, and
+ * its files.
+ */
 public final class WriterAgent {
 
     private final Path pgdata;
@@ -25,7 +28,7 @@ public final class WriterAgent {
         this.pgdata = pgdata;
     }
 
-    /** Of a generation that runs below a platform's data directory. */
+    /** Returns the agent of a generation that runs below a platform's data directory. */
     public static WriterAgent of(Path data, String databaseId, long generation) throws IOException {
         return new WriterAgent(data.resolve("postgres")
                 .toRealPath()
@@ -44,12 +47,12 @@ public final class WriterAgent {
         return directories.size() == 1 ? Optional.of(new WriterAgent(directories.getFirst())) : Optional.empty();
     }
 
-    /** Of the demo database, which is awake. */
+    /** Returns the agent of the demo database, which must be awake. */
     public static WriterAgent ofDemo(DevProcess dev) throws IOException {
         return of(dev, dev.get("database"));
     }
 
-    /** Of an awake database of the demo tenant. */
+    /** Returns the agent of an awake database of the demo tenant. */
     public static WriterAgent of(DevProcess dev, String name) throws IOException {
         var database = dev.api().database(dev.get("tenant"), name);
         return of(
@@ -58,13 +61,13 @@ public final class WriterAgent {
                 database.path("generation").asLong());
     }
 
-    /** Of the system database, which has the catalog and the journal. */
+    /** Returns the agent of the system database, which has the catalog and the journal. */
     public static WriterAgent ofSystem(DevProcess dev) {
         return new WriterAgent(PostgresProcesses.workingDirectory(
                 PostgresProcesses.postmaster(dev.data(), RecoveryRecords.DATABASE_ID)));
     }
 
-    /** PGDATA. */
+    /** Returns the server's data directory. */
     public Path directory() {
         return pgdata;
     }
@@ -77,7 +80,7 @@ public final class WriterAgent {
                 >> 20;
     }
 
-    /** Makes PostgreSQL remove at once what WAL it need not keep. */
+    /** Makes PostgreSQL remove at once the WAL that it need not keep. */
     public void checkpoint() throws IOException, SQLException {
         try (Connection connection = connect(BaseImages.AGENT_DATABASE)) {
             AgentStatements.execute(connection, "CHECKPOINT");
@@ -90,7 +93,7 @@ public final class WriterAgent {
         }
     }
 
-    /** As superuser, to one of the cluster's databases. */
+    /** Connects as the superuser to one of the server's databases. */
     public Connection connect(String database) throws IOException, SQLException {
         Path socket = FileTree.children(pgdata).stream()
                 .filter(file -> file.getFileName().toString().matches("\\.s\\.PGSQL\\.[0-9]+"))

@@ -24,7 +24,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** HTTP API v2 as a user's program calls it. */
+/** Calls the HTTP API v2 as a user's program does. */
 public final class ApiClient {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -103,7 +103,7 @@ public final class ApiClient {
         return send(request).body();
     }
 
-    /** Follows {@code /v2/events} from now on; to be closed. */
+    /** Follows {@code /v2/events} from now on. The caller must close the result. */
     public EventFollower follow() {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/v2/events"))
                 .header("Authorization", "Bearer " + key)
@@ -141,8 +141,8 @@ public final class ApiClient {
     }
 
     /**
-     * Asks for a database until it is as wanted. An answer of 503 says nothing about it. The pause grows with the wait,
-     * because 50 requests a second slow down the work that is awaited.
+     * Polls a database until it meets the condition. An answer of 503 says nothing about it. The pause grows with the
+     * wait, because 50 requests a second slow down the work that is awaited.
      */
     public JsonNode awaitDatabase(String tenant, String database, Duration limit, Predicate<JsonNode> wanted) {
         Instant begin = Instant.now();

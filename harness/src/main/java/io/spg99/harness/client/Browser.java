@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/** One window of a real Chromium without a screen, steered by the WebDriver protocol. Whatever is looked for is waited for. */
+/**
+ * One window of a real, headless Chromium, controlled by the WebDriver protocol. Each search waits until its element
+ * appears.
+ */
 public final class Browser implements AutoCloseable {
 
     /**
@@ -38,12 +41,12 @@ public final class Browser implements AutoCloseable {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Only a hang reaches it, also on a slow and busy machine. */
+    /** Only a hang reaches this limit, even on a slow and busy machine. */
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
 
-    /** Visible elements of a selector whose text or label contains some words; the innermost one of the first. */
+    /** Finds the last visible element that matches a selector, and whose text or label contains some words. */
     private static final String FIND = "const [css, words] = arguments;"
             + " return [...document.querySelectorAll(css)].filter(e => e.checkVisibility()"
             + " && ((e.textContent + ' ' + (e.getAttribute('aria-label') ?? '')).includes(words))).pop() ?? null;";
@@ -69,7 +72,7 @@ public final class Browser implements AutoCloseable {
                 "--window-size=1280,900",
                 "--user-data-dir=" + profile));
         if ("root".equals(System.getProperty("user.name"))) {
-            arguments.add("--no-sandbox"); // Chromium does not start as root with it
+            arguments.add("--no-sandbox"); // Chromium's sandbox does not run as root.
         }
         JsonNode made = call(
                 "POST",
@@ -92,7 +95,7 @@ public final class Browser implements AutoCloseable {
         this.session = address + "/session/" + made.path("sessionId").asText();
     }
 
-    /** Whether this machine has what is needed. */
+    /** Returns true if this machine has Chromium and its driver. */
     public static boolean isInstalled() {
         return Program.find("chromium").isPresent()
                 && Program.find("chromedriver").isPresent();
@@ -157,12 +160,12 @@ public final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
     }
 
-    /** A command of Chromium's own, of its DevTools protocol. */
+    /** Sends a command of Chromium's DevTools protocol. */
     public void command(String name, Map<String, ?> parameters) {
         call("POST", session + "/goog/cdp/execute", Map.of("cmd", name, "params", parameters));
     }
 
-    /** Id of an element of {@code css} that shows {@code words}, as soon as there is one. */
+    /** Waits for an element that matches {@code css} and shows {@code words}, and returns its ID. */
     private String await(String css, String words) {
         Instant end = Instant.now().plus(LIMIT);
         while (Instant.now().isBefore(end)) {
@@ -189,7 +192,7 @@ public final class Browser implements AutoCloseable {
         return call("GET", session + "/element/" + element + "/text", Map.of()).asText();
     }
 
-    /** As a user does it: what something else covers cannot be clicked. Tried again, since pages draw themselves anew. */
+    /** Clicks as a user does, so a covered element cannot be clicked. It retries, because pages redraw themselves. */
     public void click(String css, String words) {
         Instant end = Instant.now().plus(LIMIT);
         while (true) {
@@ -223,7 +226,7 @@ public final class Browser implements AutoCloseable {
                 Map.of("actions", List.of(Map.of("type", "key", "id", "keyboard", "actions", actions))));
     }
 
-    /** What the browser complained about since the last time: scripts that failed, and what the content policy forbade. */
+    /** Returns the browser's errors since the last call: failed scripts, and violations of the content policy. */
     public List<String> complaints() {
         List<String> complaints = new ArrayList<>();
         call("POST", session + "/se/log", Map.of("type", "browser")).forEach(entry -> {

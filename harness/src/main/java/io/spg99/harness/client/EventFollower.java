@@ -10,13 +10,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What {@code /v2/events} has said so far, heard by a thread of its own. */
+/** Collects the events of {@code /v2/events} on its own thread. */
 public final class EventFollower implements AutoCloseable {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String DATA = "data: ";
 
-    /** Handoffs from STEADY to STEADY; any freeze may be put off. */
+    /** Matches the states of handoffs from STEADY to STEADY. Any freeze may be postponed. */
     private static final Pattern IN_ORDER = Pattern.compile("(?:PREPARING (?:FREEZING (?:DRAINING )?PREPARING )*"
             + "FREEZING DRAINING STOPPING_OLD STARTING_NEW SWITCHING COOLDOWN STEADY )*");
 
@@ -36,7 +36,7 @@ public final class EventFollower implements AutoCloseable {
             lines.filter(line -> line.startsWith(DATA))
                     .forEach(line -> heard.add(parse(line.substring(DATA.length()))));
         } catch (UncheckedIOException e) {
-            // The stream was closed, or the server has ended: what was heard is all there is.
+            // The stream was closed, or the server has ended, so no further event comes.
             return;
         }
     }
@@ -55,7 +55,7 @@ public final class EventFollower implements AutoCloseable {
         }
     }
 
-    /** What was heard of one field of one database, in order. */
+    /** Returns the changes of one field of one database so far, in order. */
     public List<Step> steps(String databaseId, String kind) {
         return heard.stream()
                 .filter(step ->

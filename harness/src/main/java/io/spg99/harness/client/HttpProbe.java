@@ -8,7 +8,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/** Asks a server how it is. */
+/** Requests a server's health over HTTP. */
 public final class HttpProbe {
 
     private static final Duration SOON = Duration.ofSeconds(2);
@@ -22,7 +22,7 @@ public final class HttpProbe {
         return text(uri, ChildProcess.START_LIMIT);
     }
 
-    /** Whether it answers with status 200, soon. */
+    /** Returns true if the server answers with status 200 within a short time. */
     public static boolean isOk(URI uri) {
         try {
             text(uri, SOON);

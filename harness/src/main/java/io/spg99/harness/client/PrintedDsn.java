@@ -11,9 +11,9 @@ import java.sql.SQLException;
 import java.util.Properties;
 
 /**
- * What {@code spg99 dsn NAME -o json} has printed, for who wants to use it.
+ * The output of {@code spg99 dsn NAME -o json}, with which a test can connect.
  *
- * @param authority that the Gateway's certificate is of
+ * @param authority the CA of the Gateway's certificate
  */
 public record PrintedDsn(JsonNode json, Path authority) {
 
@@ -21,12 +21,12 @@ public record PrintedDsn(JsonNode json, Path authority) {
         return new PrintedDsn(new ObjectMapper().readTree(printed), authority);
     }
 
-    /** The first column of the first row, asked of the Gateway that it names. */
+    /** Runs a query through the Gateway that the DSN names, and returns the first column of the first row. */
     public String query(String sql) throws SQLException {
         return query(json.path("host").asText(), sql);
     }
 
-    /** The same of the Gateway at {@code host}. */
+    /** Does the same through the Gateway at {@code host}. */
     public String query(String host, String sql) throws SQLException {
         Properties login = new Properties();
         login.put("user", json.path("user").asText());

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** What a child process prints; read on until its end, so that it never blocks on a full pipe. */
+/** Collects a child process's output until its end, so that the process never blocks on a full pipe. */
 public final class ProcessOutput {
 
     private final Process process;

@@ -4,15 +4,15 @@ import java.io.IOException;
 
 /** Signals that Java's own process handles do not know. */
 public enum ProcessSignal {
-    /** Freezes: connections stay, and nothing comes from it any more. */
+    /** Suspends a process. Its connections stay open, but it sends nothing any more. */
     STOP,
-    /** Thaws. */
+    /** Resumes a suspended process. */
     CONT,
-    /** Ctrl-C. */
+    /** Interrupts a process, as Ctrl-C does. */
     INT,
     KILL;
 
-    /** Returns when it is sent; that the process is gone is no error. */
+    /** Returns when the signal is sent. It is no error if the process is gone. */
     public void send(long pid) throws IOException {
         Process kill = new ProcessBuilder("kill", "-" + name(), String.valueOf(pid))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)

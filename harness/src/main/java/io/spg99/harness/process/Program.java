@@ -7,14 +7,14 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Programs of the machine, of which only matters whether they do what they are asked. */
+/** Finds and runs the machine's programs, where only their success matters. */
 public final class Program {
 
     private Program() {}
 
-    /** Where it is installed; empty if it is not. */
+    /** Returns the program's path, or empty if it is not installed. */
     public static Optional<Path> find(String name) {
-        // Where an ordinary user's PATH does not lead.
+        // An ordinary user's PATH lacks /usr/sbin.
         String path = System.getenv().getOrDefault("PATH", "/usr/bin:/bin") + ":/usr/sbin";
         return Stream.of(path.split(":", -1))
                 .map(directory -> Path.of(directory, name))
@@ -22,13 +22,16 @@ public final class Program {
                 .findFirst();
     }
 
-    /** Tells a process to end, and makes it end if it does not within {@code limit}. */
+    /** Asks a process to end, and kills it if it does not within {@code limit}. */
     public static void end(Process process, Duration limit) {
         process.destroy();
         ChildProcess.awaitOrKill(process, limit);
     }
 
-    /** Waits for the program's end; false too if there is none of that name, or this thread is interrupted. */
+    /**
+     * Runs a program, and returns true if it succeeds. It returns false also if the program is missing, or this thread
+     * is interrupted.
+     */
     public static boolean succeeds(String... command) {
         try {
             return new ProcessBuilder(command)

@@ -176,7 +176,7 @@ final class BusyFailover {
         return cluster.writersMachine(1, tenant, name);
     }
 
-    /** @param directory its own, new */
+    /** @param directory a new directory for the stock servers */
     void stock(Path directory) throws Exception {
         String buffers;
         try (Connection connection = connect()) {

@@ -20,8 +20,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What databases cost that sleep: a platform that has very many, beside one that has few, both at the same time and with as many awake. Only starts are measured
- * one after the other.
+ * Measures what sleeping databases cost. It compares a platform that has very many with one that has few. Both run at
+ * the same time, with the same number of awake databases. Only their starts are measured one after the other.
  */
 @Command(
         name = "catalog",
@@ -54,7 +54,6 @@ public final class CatalogBench extends Benchmark {
             description = "Starts before those, which do not count (default: ${DEFAULT-VALUE}).")
     private int warmUpStarts = 1;
 
-    /** One platform. */
     private final class Platform implements AutoCloseable {
 
         private final Path data;
@@ -75,7 +74,8 @@ public final class CatalogBench extends Benchmark {
         }
 
         void prepare() throws Exception {
-            // What is measured are databases that sleep, not what thousands of them leave in memory when they are made.
+            // The restart frees what the creation of thousands of databases has left in memory, so that only their
+            // sleep is measured.
             dev.stop();
             dev = start();
             fleet = fleet.on(dev);
@@ -83,7 +83,7 @@ public final class CatalogBench extends Benchmark {
             fleet.sleep(sleeper());
         }
 
-        /** Of those that have been filled, the one that is woken again and again. */
+        /** Returns the filled database that is woken again and again. */
         private DatabaseFleet.Member sleeper() {
             return fleet.members().get(awake);
         }

@@ -24,8 +24,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What the Console feels like, and what it costs, with many databases: how fast the list answers, what open pages take of a platform that
- * is otherwise idle, and when a browser shows the list.
+ * Measures the Console with many databases: how fast the list answers, what open pages cost an otherwise idle platform,
+ * and when a browser shows the list.
  */
 @Command(
         name = "console",
@@ -34,10 +34,10 @@ import picocli.CommandLine.Option;
                 "The Console with many databases: the list's answers, what open pages cost, when a browser shows it.")
 public final class ConsoleBench extends Benchmark {
 
-    /** As the page asks: what it shows at once. */
+    /** The request with which the page gets the rows that it shows at once. */
     private static final String LIST = "/v2/dbs?limit=50&sort=";
 
-    /** While all sleep: {@code CALM_MS} in databases.js. */
+    /** The list's refresh interval while all databases sleep, which is {@code CALM_MS} in databases.js. */
     private static final Duration LIST_REFRESH = Duration.ofSeconds(60);
 
     /** {@code CALM_MS} in database.js. */
@@ -107,7 +107,7 @@ public final class ConsoleBench extends Benchmark {
         System.out.printf("%-44s %10.1f %10.1f%n", what, samples.medianMillis(), samples.percentileMillis(95));
     }
 
-    /** Half of them show the list, half a database each. */
+    /** Half of the pages show the list, and each of the others shows a database. */
     private void measurePages(DevProcess dev) throws Exception {
         System.out.printf("%-44s %10s%n", "idle for " + seconds + " s, PostgreSQL included", "% of a core");
         System.out.printf("%-44s %10.1f%n", "no page", percentOfCore(dev));

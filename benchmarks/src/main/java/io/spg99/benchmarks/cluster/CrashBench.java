@@ -28,8 +28,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * How long a database is away when its writer crashes under load: from SIGKILL of one of its processes to the first
- * commit of the next generation, of a client that connects through the Gateway until it succeeds.
+ * Measures how long a database is unavailable when its writer crashes under load. The time runs from the SIGKILL of one
+ * of its processes to the next generation's first commit, by a client that retries through the Gateway.
  */
 @Command(
         name = "crash",
@@ -124,7 +124,7 @@ public final class CrashBench extends Benchmark {
         };
     }
 
-    /** Clients whose transactions are lost leave; pgbench ends with them. */
+    /** Runs pgbench, which ends when the crash has disconnected its clients. */
     private void underLoad(PgBench bench, Path logs) {
         try {
             bench.log(load.clients(), Duration.ofSeconds(seconds + 5L), List.of("--protocol=prepared"), logs);

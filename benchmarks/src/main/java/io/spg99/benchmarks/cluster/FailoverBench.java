@@ -29,9 +29,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * How long a client cannot commit when the machine of its writer is lost: from the fault to its next commit. A cluster of eight machines in
- * network namespaces stands beside stock PostgreSQL, whose standby is promoted by hand the moment that its primary is killed: nothing has to
- * notice it, and nobody to decide.
+ * Measures how long a client cannot commit when the machine of its writer is lost, from the fault to its next commit.
+ * It compares a cluster of eight machines in network namespaces with stock PostgreSQL. The stock standby is promoted as
+ * soon as its primary is killed, so that side needs no time to detect the failure or to decide.
  */
 @Command(
         name = "failover",
@@ -100,7 +100,7 @@ public final class FailoverBench extends Benchmark {
         WAKE
     }
 
-    /** Something that takes a moment and may fail. */
+    /** A short action that may fail. */
     private interface Step {
         void run() throws IOException, SQLException;
     }
@@ -216,7 +216,7 @@ public final class FailoverBench extends Benchmark {
         return pause;
     }
 
-    /** One that has a connection open and, when that fails, opens the next. */
+    /** A client that keeps one connection open, and reconnects when that fails. */
     private static final class Client {
 
         private final String url;
@@ -229,7 +229,9 @@ public final class FailoverBench extends Benchmark {
             login.setProperty("password", password);
         }
 
-        /** From the begin of the fault to the first commit that was begun when the fault was complete. */
+        /**
+         * Returns the time from the beginning of the fault to the first commit that began after the fault was complete.
+         */
         Duration pause(Step fault) throws IOException, SQLException, InterruptedException {
             long began = System.nanoTime();
             fault.run();

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /**
  * The rows {@code wal} and {@code move} of {@code ScaleBench}.
  *
- * @param length of each load
+ * @param length the duration of each load
  */
 public record GroupWork(int rounds, Duration length) {
 
@@ -34,7 +34,7 @@ public record GroupWork(int rounds, Duration length) {
     /** Compares two databases in one group with two databases in two groups. */
     public void wal(Path data, int megabytesPerSecond) throws Exception {
         try (GroupPlatform platform = new GroupPlatform(data)) {
-            // The first group stays out of it, because it has the system database.
+            // The first group gets no load, because it has the system database.
             platform.addLimitedGroup(2, megabytesPerSecond * 1_000_000L);
             platform.addLimitedGroup(3, megabytesPerSecond * 1_000_000L);
             platform.awaitGroups();

@@ -21,9 +21,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What a real bucket costs: the same work on a platform over a local directory and on platforms over a {@link
- * FarBucket}, interleaved. The state without a Pageserver has a platform of its own, because a restart with another
- * setting would compare a cold JVM with a warm one.
+ * Measures what a real bucket costs. It runs the same work on a platform over a local directory and on platforms over a
+ * {@link FarBucket}, interleaved. The state without a Pageserver has a platform of its own, because a restart with
+ * another setting would compare a cold JVM with a warm one.
  */
 @Command(
         name = "remote",
@@ -140,7 +140,7 @@ public final class RemoteBench extends Benchmark {
         RemoteWork work = new RemoteWork(bucket, Duration.ofMillis(delayMillis), Duration.ofSeconds(seconds));
         RemoteReport report = new RemoteReport();
         RemoteReport withKeys = new RemoteReport();
-        // In the order of the enum: a crash changes the data, so it comes last.
+        // The rows run in the order of the enum. A crash changes the data, so it comes last.
         for (Row row : EnumSet.copyOf(rows)) {
             int times = EnumSet.of(Row.TRIPS, Row.SELECT, Row.CRASH).contains(row) ? Math.ceilDiv(rounds, 3) : rounds;
             for (int round = 1; round <= times; round++) {

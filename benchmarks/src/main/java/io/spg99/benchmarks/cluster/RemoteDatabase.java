@@ -23,7 +23,7 @@ final class RemoteDatabase implements AutoCloseable {
 
     private static final Duration SNAPSHOT_LIMIT = Duration.ofMinutes(20);
 
-    /** Longer than any pause between two requests of a snapshot or of a background pull. */
+    /** This time is longer than any pause between two requests of a snapshot or of a background pull. */
     private static final Duration QUIET = Duration.ofMillis(400);
 
     private final DevProcess dev;

@@ -26,7 +26,7 @@ final class RemoteReport {
                 "%-34s %-16s %8.0f  %s%n", row.label, state.label, result.value(), traffic(result.requests()));
     }
 
-    /** Such as "GET 12, LIST 1, 3.5 MB". */
+    /** Returns a text such as "GET 12, LIST 1, 3.5 MB". */
     static String traffic(List<BucketRequest> requests) {
         StringBuilder text = new StringBuilder();
         requests.stream()

@@ -14,7 +14,7 @@ final class ReplicaLag {
 
     private static final Duration BETWEEN_QUERIES = Duration.ofMillis(1);
 
-    /** A prime, so that the commits do not keep step with a timer of the servers. */
+    /** The interval is a prime, so that the commits do not keep step with a timer of the servers. */
     private static final Duration BETWEEN_COMMITS = Duration.ofMillis(17);
 
     private ReplicaLag() {}

@@ -43,7 +43,7 @@ public final class BackupBench extends Benchmark {
 
     private static final List<String> ROWS = List.of("unchanged", "first");
 
-    /** A pass moves as many objects at once. */
+    /** A pass transfers this many objects at once. */
     private static final int TRANSFERS = 16;
 
     /** With this period, a pass reads nothing again. */

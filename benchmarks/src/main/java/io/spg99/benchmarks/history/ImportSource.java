@@ -24,7 +24,7 @@ final class ImportSource implements AutoCloseable {
     private final LocalPostgres server;
     private final String password = UUID.randomUUID().toString();
 
-    /** @param directory its own, new */
+    /** @param directory a new directory for the server */
     ImportSource(Path directory) throws IOException {
         server = LocalPostgres.create(directory);
         server.set("wal_level", "logical");

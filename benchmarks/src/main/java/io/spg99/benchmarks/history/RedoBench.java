@@ -20,8 +20,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * What the Pageserver costs a busy writer: pgbench's TPC-B through the Gateway on two platforms on one disk, one with snapshots and one
- * that makes none, interleaved; and how far the Pageserver lags behind the WAL. The row {@code heavy} is {@link HeavyWork}.
+ * Measures what the Pageserver costs a busy writer, and how far it lags behind the WAL. It runs pgbench's TPC-B through
+ * the Gateway on two platforms in turn, which share one disk. Only one of them makes snapshots. The row {@code heavy}
+ * is {@link HeavyWork}.
  */
 @Command(
         name = "redo",
@@ -84,7 +85,7 @@ public final class RedoBench extends Benchmark {
         PgBench alone = load.fill("without", without);
         double[] ratios = new double[rounds];
         List<Long> lags = new ArrayList<>();
-        for (int round = 0; round <= rounds; round++) { // the first one warms up
+        for (int round = 0; round <= rounds; round++) { // Round 0 warms up.
             boolean servedFirst = round % 2 == 0;
             double first = run(servedFirst ? served : alone, servedFirst ? with : without);
             double second = run(servedFirst ? alone : served, servedFirst ? without : with);

@@ -37,12 +37,12 @@ public final class StorageBench extends Benchmark {
     private static final Duration RETENTION = Duration.ofSeconds(5);
     private static final int BLOCK = 8192;
 
-    /** As in a layer. */
+    /** Blocks are compressed in groups of this size, as in a layer. */
     private static final int GROUP = 8 * BLOCK;
 
     private static final int LEVEL = 1;
 
-    /** Of the table: seven rows of 140 bytes to a kilobyte. */
+    /** The table's rows have 140 bytes, so seven fit into a kilobyte. */
     private static final int ROWS_PER_MEGABYTE = 7 * 1024;
 
     private enum Row {
@@ -182,7 +182,9 @@ public final class StorageBench extends Benchmark {
         return bytes / (double) (1 << 20);
     }
 
-    /** What the blocks of a snapshot take that are in layers, if each file's are compressed in their order. */
+    /**
+     * Returns the size of a snapshot's blocks that are in layers, if each file's blocks are compressed in their order.
+     */
     private static long compressed(SnapshotStore store, Manifest manifest, Path noImage) throws IOException {
         SnapshotReader reader = new SnapshotReader(store, manifest, noImage);
         Groups groups = new Groups();

@@ -47,6 +47,6 @@ public abstract class Benchmark implements Runnable {
     /** Removes what was made outside the directory. It is called when all processes have ended, also after a signal. */
     public void removeLeftovers() throws IOException {}
 
-    /** Everything that is written lies in {@code directory}; what was started has ended. */
+    /** Runs the benchmark. It must write only below {@code directory}, and end all that it starts. */
     public abstract void measure(Path directory) throws Exception;
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Reads the CPU time of a process again and again, so that it can be told for the part of a run that counts. */
+/** Samples the CPU time of a process, so that the time of a part of a run can be computed. */
 public final class CpuMeter implements AutoCloseable {
 
     private static final long INTERVAL_MILLIS = 20;
@@ -22,7 +22,7 @@ public final class CpuMeter implements AutoCloseable {
 
     private final Path stat;
     private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
-    /** Ticks used so far, by microseconds since 1970. */
+    /** The ticks used so far, by the time of the reading in microseconds since 1970. */
     private final NavigableMap<Long, Long> readings = new ConcurrentSkipListMap<>();
 
     private CpuMeter(long pid) {
@@ -36,7 +36,7 @@ public final class CpuMeter implements AutoCloseable {
         return meter;
     }
 
-    /** User and system time; the name before them may hold blanks and parentheses. */
+    /** Reads the user and the system time. The name before them may contain spaces and parentheses. */
     private void read() {
         try {
             String text = Files.readString(stat);
@@ -50,10 +50,10 @@ public final class CpuMeter implements AutoCloseable {
     }
 
     /**
-     * CPU time per transaction, in microseconds, between the first and the last: what logins cost before is not in it. If the
-     * transactions were too few for that, the whole run counts.
+     * Returns the CPU time per transaction in microseconds. It counts from the first transaction to the last, which
+     * leaves the logins out. If there were too few transactions for that, the whole run counts.
      *
-     * @param ends of transactions, in microseconds since 1970, sorted
+     * @param ends the ends of the transactions, in microseconds since 1970, sorted
      */
     public double microsPer(List<Long> ends) {
         NavigableMap<Long, Long> counted = readings.subMap(ends.getFirst(), true, ends.getLast(), true);

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class MeteredBucket extends ForwardingObjectStore {
 
-    /** S3 lists at most so many keys in one answer. */
+    /** S3 lists at most this many keys in one answer. */
     private static final int PAGE = 1000;
 
     private final Path directory;

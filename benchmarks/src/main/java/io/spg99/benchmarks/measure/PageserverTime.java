@@ -39,7 +39,7 @@ public final class PageserverTime {
             return nanos.values().stream().mapToLong(Long::longValue).sum();
         }
 
-        /** Without the threads that also work between snapshots. */
+        /** Returns the CPU time without the threads that also work between snapshots. */
         public long replaying() {
             return total()
                     - OTHERS.stream()

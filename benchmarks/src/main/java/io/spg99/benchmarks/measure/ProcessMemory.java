@@ -3,12 +3,12 @@ package io.spg99.benchmarks.measure;
 import java.io.IOException;
 import java.util.Collection;
 
-/** What processes hold of the machine's memory: pages that several have count for each in part. */
+/** Measures the memory of processes. A shared page counts for each of them in proportion (PSS). */
 public final class ProcessMemory {
 
     private ProcessMemory() {}
 
-    /** Those that have ended meanwhile hold none. */
+    /** A process that has ended meanwhile counts as zero. */
     public static double megabytes(Collection<Long> pids) throws IOException {
         return megabytes(pids, "smaps_rollup", "Pss:");
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
-/** What processes have used of the processors, in nanoseconds. */
+/** Measures the CPU time of processes, in nanoseconds. */
 public final class ProcessorTime {
 
     /** A tick of {@code /proc/<pid>/stat}: USER_HZ is 100 on every Linux. */
@@ -18,7 +18,7 @@ public final class ProcessorTime {
 
     private static final int CUTIME = 13;
 
-    /** Processes of one kind, asked for anew each time. */
+    /** The processes of one kind, which are listed again at each call. */
     @FunctionalInterface
     public interface Group {
         Collection<Long> pids() throws IOException;
@@ -35,7 +35,7 @@ public final class ProcessorTime {
                 .toList();
     }
 
-    /** With those of their processes that have ended. */
+    /** Returns the group's CPU time, including that of its child processes that have ended. */
     public static long of(Group group) throws IOException {
         long sum = 0;
         for (long pid : group.pids()) {
@@ -73,7 +73,10 @@ public final class ProcessorTime {
         return nanos;
     }
 
-    /** To the nanosecond for those with one thread, as PostgreSQL's have: ticks would lose most of a short one. */
+    /**
+     * The time is exact to the nanosecond for a process with one thread, as in PostgreSQL. Ticks would lose most of a
+     * short process's time.
+     */
     public static long own(long pid) throws IOException {
         if (ProcessFiles.threads(pid).size() == 1) {
             return ProcessFiles.read(pid, "schedstat")
@@ -83,7 +86,7 @@ public final class ProcessorTime {
         return ticks(pid, UTIME) * TICK_NANOS;
     }
 
-    /** This field and the next one; zero if the process is gone. */
+    /** Returns the sum of this field and the next one, or zero if the process is gone. */
     private static long ticks(long pid, int field) throws IOException {
         return ProcessFiles.read(pid, "stat")
                 .map(text -> text.substring(text.lastIndexOf(')') + 2).split(" ", -1))

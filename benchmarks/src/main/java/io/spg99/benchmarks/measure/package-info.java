@@ -1,4 +1,4 @@
-/** The frame of a benchmark, and the meters of time, memory and requests. */
+/** The base class of the benchmarks, and the meters of time, memory and requests. */
 @NullMarked
 package io.spg99.benchmarks.measure;
 

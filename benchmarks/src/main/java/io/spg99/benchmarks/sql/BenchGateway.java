@@ -28,14 +28,17 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A Gateway alone, before one PostgreSQL that is always there: so that its CPU time can be told apart. */
+/**
+ * Runs only a Gateway, in front of one PostgreSQL that is always running, so that the Gateway's CPU time can be
+ * measured.
+ */
 @Command(name = "gateway-process", hidden = true, description = "The Gateway that 'bench gateway' measures.")
 public final class BenchGateway implements Runnable {
 
-    /** Followed by the port it listens on. */
+    /** The Gateway prints this text and its port when it is ready. */
     static final String READY = "gateway_port=";
 
-    /** Printed when the whole heap has been collected, which a byte on standard input asks for. */
+    /** The Gateway prints this text after a full garbage collection, which a byte on standard input requests. */
     static final String COLLECTED = "heap_collected";
 
     private static final String DATABASE_ID = "bench";

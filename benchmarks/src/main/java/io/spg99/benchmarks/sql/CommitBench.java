@@ -28,10 +28,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What a durable commit costs: pgbench's TPC-B through the whole chain and straight to the compute, beside stock PostgreSQL
- * alone and stock PostgreSQL with three stock standbys of which two must have the commit on disk: the same durability. The
- * chain is reached over TCP with TLS, as it always is, the others over their Unix sockets, and the one with standbys in both
- * ways. All on one disk of one machine, all with PostgreSQL's own settings except for what is named.
+ * Measures what a durable commit costs, with pgbench's TPC-B. It runs through the whole chain, and straight to the
+ * compute. The baselines are stock PostgreSQL alone, and stock PostgreSQL with the same durability: two of three
+ * standbys must have the commit on disk.
+ *
+ * <p>The chain is reached over TCP with TLS, as always. The others are reached over their Unix sockets, and the one
+ * with standbys in both ways. All run on one disk of one machine, with PostgreSQL's default settings except for those
+ * that are named.
  */
 @Command(
         name = "commit",
@@ -44,10 +47,10 @@ public final class CommitBench extends Benchmark {
     private static final String PLAIN = "spg99, plain";
     private static final String ENCRYPTED = "spg99, encrypted";
 
-    /** Its shared_buffers and max_connections are, or exceed, what stock PostgreSQL begins with. */
+    /** This profile's shared_buffers and max_connections are at least stock PostgreSQL's defaults. */
     private static final String PROFILE = "L2";
 
-    /** Few, so that the compilers get a processor: they have a lower priority. */
+    /** The warm-up has few clients, so that the JIT compilers, which have a lower priority, get a processor. */
     private static final int WARM_UP_CLIENTS = 4;
 
     static final String LOOPBACK = "127.0.0.1";
@@ -161,8 +164,8 @@ public final class CommitBench extends Benchmark {
     }
 
     /**
-     * pgbench prepares statements with calls that block a thread: one whose other clients are in transactions would wait for a server
-     * connection that these hold, with any pooler.
+     * pgbench prepares statements with calls that block a thread. If the thread's other clients are in transactions, it
+     * would wait for a server connection that they hold, with any pooler.
      */
     private List<String> options(int count) {
         return List.of("--protocol=" + protocol, "--jobs=" + count);
@@ -170,7 +173,7 @@ public final class CommitBench extends Benchmark {
 
     private Map<String, List<PgBench.Result>> runRounds(List<PgBench> peers, int count) throws IOException {
         Map<String, List<PgBench.Result>> results = new LinkedHashMap<>();
-        for (int round = 0; round <= rounds; round++) { // the first one warms up
+        for (int round = 0; round <= rounds; round++) { // Round 0 warms up.
             for (PgBench peer : peers) {
                 PgBench.Result result = peer.run(count, Duration.ofSeconds(seconds), options(count));
                 System.out.printf(
@@ -206,7 +209,7 @@ public final class CommitBench extends Benchmark {
     }
 
     private static Connection awake(DevProcess dev) throws SQLException {
-        BenchLogins.session(dev).close(); // there is a writer to scale
+        BenchLogins.session(dev).close(); // This wakes the writer that is then scaled.
         HandoffBench.scale(dev, PROFILE);
         return BenchLogins.session(dev);
     }
@@ -245,7 +248,7 @@ public final class CommitBench extends Benchmark {
         }
         primary.set("synchronous_standby_names", "ANY 2 (sb1, sb2, sb3)");
         primary.start();
-        servers.addAll(0, standbys); // they are stopped first
+        servers.addAll(0, standbys); // The standbys come first, so that they are stopped first.
         for (LocalPostgres standby : standbys) {
             standby.launch();
         }

@@ -26,9 +26,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What a pooler costs: pgbench straight to a stock PostgreSQL, through PgBouncer in transaction mode, and through the Gateway,
- * in turns. Both poolers reach PostgreSQL over its Unix socket and have as many server connections; clients come over TCP.
- * PostgreSQL runs without fsync: the disk is not what is measured.
+ * Measures what a pooler costs. It runs pgbench in turns straight to a stock PostgreSQL, through PgBouncer in
+ * transaction mode, and through the Gateway. Both poolers reach PostgreSQL over its Unix socket, with the same number
+ * of server connections. Clients connect over TCP. PostgreSQL runs without fsync, so that the disk is not measured.
  */
 @Command(
         name = "gateway",
@@ -132,18 +132,18 @@ public final class GatewayBench extends Benchmark {
         }
     }
 
-    /** @param scale pgbench's, of the tables that it gets */
+    /** @param scale pgbench's scale factor for the server's tables */
     static void start(LocalPostgres server, Path pki, int scale) throws IOException {
         startEmpty(server, pki);
         new PgBench("direct", BenchLogins.local(server)).fill(scale);
     }
 
-    /** The same without pgbench's tables. */
+    /** Starts the server without pgbench's tables. */
     static void startEmpty(LocalPostgres server, Path pki) throws IOException {
         server.useTls(PlatformPki.open(pki, Clock.systemUTC()).gatewayServer(List.of("127.0.0.1")));
         server.set("max_connections", "300");
         server.set("fsync", "off");
-        // As computes have it.
+        // Load the library that a compute server loads.
         Path library = NativeLibrary.install("spg99_session", server.socketDirectory());
         server.set("shared_preload_libraries", library.toString());
         server.start();
@@ -248,7 +248,7 @@ public final class GatewayBench extends Benchmark {
         };
     }
 
-    /** For programs of PostgreSQL that connect there. */
+    /** Returns libpq's variables for a connection to this port. */
     static Map<String, String> environment(int port, boolean encrypted) {
         Map<String, String> login = PgBench.login("127.0.0.1", String.valueOf(port), USER, PASSWORD, DATABASE);
         login.put("PGGSSENCMODE", "disable");

@@ -27,9 +27,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What a change of profile costs the clients: pgbench's TPC-B runs through the Gateway while the profile changes again and again;
- * the pause of each handoff is the longest time between two commits of all clients around it. In the same run, at the end, what
- * a plain stop and start cost, without any load.
+ * Measures what a change of profile costs the clients. pgbench's TPC-B runs through the Gateway while the profile
+ * changes again and again. The pause of a handoff is the longest time around it in which no client commits. At the end,
+ * the same run measures a plain stop and start without load.
  */
 @Command(
         name = "handoff",
@@ -39,7 +39,7 @@ public final class HandoffBench extends Benchmark {
 
     private static final Duration SCALE_LIMIT = Duration.ofMinutes(2);
 
-    /** What a handoff takes at most as a rule, in seconds. */
+    /** A handoff usually takes at most this many seconds. */
     private static final int EACH = 4;
 
     @Option(names = "--handoffs", description = "Handoffs (default: ${DEFAULT-VALUE}).")
@@ -75,7 +75,7 @@ public final class HandoffBench extends Benchmark {
             description = "Profiles, in turn (default: ${DEFAULT-VALUE}).")
     private List<String> profiles;
 
-    /** @param from before the first step, {@code to} when the writer was switched */
+    /** @param from the time before the first step; {@code to} is when the writer was switched */
     record Event(Instant from, Instant to, String profile) {}
 
     @Override
@@ -136,7 +136,10 @@ public final class HandoffBench extends Benchmark {
         return new Event(from, Instant.now().plusMillis(500), profile);
     }
 
-    /** From the request to stop to the first commit of a client that comes at once; a stop ends the sessions there are. */
+    /**
+     * Returns the time from the request to stop until the first commit of a client that connects at once. A stop ends
+     * the open sessions.
+     */
     private static Duration restart(DevProcess dev) throws SQLException {
         Instant from = Instant.now();
         dev.api().post(path(dev) + "/stop", "");
@@ -149,7 +152,10 @@ public final class HandoffBench extends Benchmark {
         return "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
     }
 
-    /** When transactions ended, in microseconds since 1970, in order: a line per transaction, fifth and sixth word. */
+    /**
+     * Returns the ends of the transactions in order, in microseconds since 1970. The logs have them in the fifth and
+     * sixth word of each line.
+     */
     private static long[] commits(Path logs) throws IOException {
         List<Long> all = new ArrayList<>();
         try (Stream<Path> files = Files.list(logs)) {
@@ -224,14 +230,14 @@ public final class HandoffBench extends Benchmark {
         return Duration.ofNanos(longest * 1000);
     }
 
-    /** Of the first commit at or after {@code at}. */
+    /** Returns the index of the first commit at or after {@code at}. */
     private static int index(long[] commits, Instant at) {
         long micros = at.getEpochSecond() * 1_000_000 + at.getNano() / 1000;
         int found = Arrays.binarySearch(commits, micros);
         return found >= 0 ? found : -found - 1;
     }
 
-    /** As the platform says them for each handoff. */
+    /** Prints the phases that the platform has logged for each handoff. */
     private static void phases(DevProcess dev) throws IOException {
         try (Stream<String> lines = Files.lines(dev.data().resolve("logs").resolve("spg99.log"))) {
             lines.filter(line -> line.contains(" handoff: "))

@@ -33,7 +33,9 @@ import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** A client that logs in over TLS and asks something now and then: so small that ten thousand fit into one process. */
+/**
+ * A client that logs in over TLS and runs a query now and then. It is so small that ten thousand fit into one process.
+ */
 public final class IdleClient extends ByteToMessageDecoder {
 
     private static final int HEADER_BYTES = 5;
@@ -41,10 +43,10 @@ public final class IdleClient extends ByteToMessageDecoder {
     private static final int SASL = 10;
     private static final int SASL_CONTINUE = 11;
 
-    /** Says who the client is; a nonce that is always the same would be no good idea elsewhere. */
+    /** The first SCRAM message. A constant nonce would be unsafe outside a benchmark. */
     private static final String FIRST = "n=,r=idle";
 
-    /** Made once for each salt. */
+    /** The salted password is computed once for each salt. */
     private static final Map<String, byte[]> SALTED = new ConcurrentHashMap<>();
 
     private final String user;
@@ -84,7 +86,7 @@ public final class IdleClient extends ByteToMessageDecoder {
         return ready;
     }
 
-    /** Trusts any server; its handshakes take little. */
+    /** Returns a TLS context that trusts any server, and whose handshakes are cheap. */
     public static SslContext tls() throws SSLException {
         return SslContextBuilder.forClient()
                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
@@ -98,7 +100,10 @@ public final class IdleClient extends ByteToMessageDecoder {
                 .build();
     }
 
-    /** When its password was accepted, by {@link System#nanoTime}: only from then on does it wait for its database. */
+    /**
+     * Returns the {@link System#nanoTime} at which the password was accepted. Only then does the client begin to wait
+     * for its database.
+     */
     public long acceptedNanos() {
         return acceptedNanos;
     }
@@ -110,7 +115,7 @@ public final class IdleClient extends ByteToMessageDecoder {
         }
     }
 
-    /** Runs one query; not while one is running. */
+    /** Runs one query. The previous one must have ended. */
     public CompletableFuture<IdleClient> ask(String sql) {
         Channel open = channel;
         if (open == null) {

@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The machine's PgBouncer before a local PostgreSQL, in transaction mode.
+ * The machine's PgBouncer in front of a local PostgreSQL, in transaction mode.
  *
  * @param prepares whether prepared statements of the protocol work in transaction mode
  */
@@ -29,15 +29,15 @@ record PgBouncer(Process process, int port, boolean prepares) implements AutoClo
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)");
 
-    /** The first that follows prepared statements in transaction mode. */
+    /** The first minor version that supports prepared statements in transaction mode. */
     private static final int PREPARES_SINCE = 21;
 
-    /** Where it is installed; empty if it is not. */
+    /** Returns the program's path, or empty if it is not installed. */
     static Optional<Path> program() {
         return Program.find("pgbouncer");
     }
 
-    /** With the server's certificate. */
+    /** Starts PgBouncer, which uses the server's certificate. */
     static PgBouncer start(Path program, LocalPostgres server, String user, String password, int connections)
             throws IOException {
         Matcher version = VERSION.matcher(

@@ -35,8 +35,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What read-through costs: a cold sequential scan beside reading the same blocks straight from the store, cold random reads of
- * one row, and pgbench select-only with everything local beside stock PostgreSQL. The store is a directory on the same disk.
+ * Measures what read-through costs. It compares a cold sequential scan with reading the same blocks straight from the
+ * store. It also measures cold random reads of one row, and compares pgbench's select-only on local blocks with stock
+ * PostgreSQL. The store is a directory on the same disk.
  */
 @Command(
         name = "read",
@@ -144,7 +145,7 @@ public final class ReadBench extends Benchmark {
             }
             double mb = blocks * (double) RelationFile.BLOCK / (1 << 20);
             double straight = 0;
-            for (int round = 0; round < 2; round++) { // the first one warms up the page cache, as the fill did for both
+            for (int round = 0; round < 2; round++) { // Round 0 warms the page cache, as the fill did for both sides.
                 long start = System.nanoTime();
                 for (int first = 0; first < blocks; first += ReadThrough.MOST_BLOCKS) {
                     read(file, first, Math.min(ReadThrough.MOST_BLOCKS, blocks - first));
@@ -198,7 +199,8 @@ public final class ReadBench extends Benchmark {
         for (int round = 0; round <= rounds; round++) {
             List<String> options = List.of("--select-only", "--protocol=prepared");
             Duration length = Duration.ofSeconds(seconds);
-            // Who is first changes: what else the machine does should not always hit the same one.
+            // The sides take turns in going first, so that the machine's other work does not always slow down the same
+            // one.
             boolean stockFirst = round % 2 == 0;
             double first =
                     (stockFirst ? local : cached).run(clients, length, options).tps();

@@ -16,8 +16,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Whether one database is served faster when the Gateway has more processors. Machines have too few for that beside clients and
- * PostgreSQL, so each of the Gateway's threads gets a part of one, by the kernel's CPU quota: a slow processor of its own.
+ * Measures whether one database is served faster when the Gateway has more processors. Most machines have too few for
+ * that beside the clients and PostgreSQL. So the kernel's CPU quota gives each Gateway thread a part of a processor,
+ * which acts as a slow processor of its own.
  */
 @Command(
         name = "threads",
@@ -25,13 +26,15 @@ import picocli.CommandLine.Option;
         description = "Throughput of one database by the number of slow processors that the Gateway has.")
 public final class ThreadsBench extends Benchmark {
 
-    /** Where control groups of version 1 are; threads of one process may be in several. */
+    /**
+     * The directory of the control groups of version 1, in which the threads of one process can be in different groups.
+     */
     private static final Path GROUPS = Path.of("/sys/fs/cgroup/cpu");
 
-    /** How the kernel shows the threads that serve clients: the first 15 bytes of their name. */
+    /** The kernel shows the threads that serve clients by the first 15 bytes of their name. */
     private static final String SERVING = "multiThreadIoEv";
 
-    /** The kernel gives processors their parts of the quota in pieces of 5 ms: much less would be lost on the way. */
+    /** The kernel hands the quota to processors in slices of 5 ms, so a much shorter period would lose a part of it. */
     private static final int PERIOD_MICROS = 200_000;
 
     /** The share that needs no quota, because a thread cannot use more. */
@@ -64,7 +67,7 @@ public final class ThreadsBench extends Benchmark {
             description = "Seconds of a first run through each Gateway, without a quota (default: ${DEFAULT-VALUE}).")
     private int warmUp = 10;
 
-    /** One for each thread with a quota. After a signal, another thread of this JVM reads the list. */
+    /** Each thread with a quota has a control group. After a signal, another thread of this JVM reads the list. */
     private final List<Path> groups = new CopyOnWriteArrayList<>();
 
     @Override

@@ -25,9 +25,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * From "connect" on a stopped database to the first row, through the Gateway with TLS and SCRAM; beside it, the same
- * PostgreSQL started on an existing local directory and asked the same with the same driver, the server's own "ready to
- * accept connections" taken as the moment to connect (no polling, no TLS): the fastest start a local server can have.
+ * Measures the time from a connect to a sleeping database until the first row, through the Gateway with TLS and SCRAM.
+ * The baseline is the fastest start that a local server can have. There the same PostgreSQL starts on an existing
+ * directory. The same driver runs the same query, without TLS, as soon as the server logs "ready to accept
+ * connections".
  */
 @Command(
         name = "cold-start",
@@ -37,10 +38,10 @@ public final class ColdStartBench extends Benchmark {
 
     private static final String QUERY = "SELECT count(*) FROM small";
 
-    /** Megabytes in one transaction. */
+    /** One transaction writes this many megabytes. */
     private static final int FILL_STEP = 64;
 
-    /** Enough for the server that waits for the next start to be there. */
+    /** This pause is long enough for the node to start its next spare server. */
     private static final long WARM_UP_PAUSE_MILLIS = 1100;
 
     private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
@@ -159,7 +160,7 @@ public final class ColdStartBench extends Benchmark {
         CommonSteps.executeAndClose(dev.connect("postgres"), statements.toString());
     }
 
-    /** A database that is stopped, with a table of a size and a small one. */
+    /** A sleeping database with a small table, and one of a chosen size. */
     private static final class Sleeper {
         private final DevProcess dev;
         private final String label;
@@ -201,7 +202,7 @@ public final class ColdStartBench extends Benchmark {
             awaitSnapshot();
         }
 
-        /** Asleep for a while: what it has written is in a snapshot. */
+        /** Waits until all that the database has written is in a snapshot, as it is after a longer sleep. */
         void awaitSnapshot() {
             dev.api().awaitSnapshot(dev.get("tenant"), name, SNAPSHOT_LIMIT);
         }
@@ -210,7 +211,7 @@ public final class ColdStartBench extends Benchmark {
             dev.api().stop(dev.get("tenant"), name);
         }
 
-        /** What its data directory takes right after the start. */
+        /** Measures the size of its data directory right after the start. */
         void measureDisk() throws Exception {
             try (Connection connection = connect()) {
                 long backend = Queries.one(connection, "SELECT pg_backend_pid()", Queries.NUMBER);
@@ -263,7 +264,7 @@ public final class ColdStartBench extends Benchmark {
             statement.execute(DatabaseFleet.TABLE);
             statement.execute("CREATE TABLE large (id int, text text)");
             for (int done = 0; done < megabytes; done += FILL_STEP) {
-                // Seven rows to a block.
+                // A block holds seven rows.
                 int rows = Math.min(FILL_STEP, megabytes - done) * 7 * 128;
                 statement.execute(
                         "INSERT INTO large SELECT g, repeat(md5(g::text), 34) FROM generate_series(1, " + rows + ") g");

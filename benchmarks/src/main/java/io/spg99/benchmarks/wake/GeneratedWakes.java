@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 final class GeneratedWakes {
 
-    /** A writer begins a WAL segment after so many generations. */
+    /** A writer begins a WAL segment after this many generations. */
     private static final int WAKES_PER_SEGMENT = 500;
 
     /** The collector keeps one manifest of each hour. */

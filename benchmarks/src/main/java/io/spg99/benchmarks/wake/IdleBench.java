@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         description = "Processor time of idle databases and idle nodes, and their requests to the bucket.")
 public final class IdleBench extends Benchmark {
 
-    /** Those that decide how much memory a server takes, and how many processes. */
+    /** Reads the settings that decide how much memory and how many processes a server takes. */
     private static final String SAME_SETTINGS = """
             SELECT name, current_setting(name) FROM pg_settings WHERE name IN (
                 'shared_buffers', 'max_connections', 'max_worker_processes', 'max_parallel_workers', 'max_wal_senders',

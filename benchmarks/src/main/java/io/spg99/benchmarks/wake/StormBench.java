@@ -27,8 +27,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A client connects to each of many sleeping databases, all at once. Beside it, stock PostgreSQL servers started on directories that
- * exist, a few at a time: what the machine can start at most.
+ * Connects one client to each of many sleeping databases, all at once. The baseline starts stock PostgreSQL servers on
+ * existing directories, a few at a time, which shows the most that the machine can start.
  */
 @Command(
         name = "storm",
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         description = "Many sleeping databases woken at once, beside starts of stock PostgreSQL servers.")
 public final class StormBench extends Benchmark {
 
-    /** Longer than the Gateway lets anybody wait. */
+    /** This limit is longer than the Gateway lets any client wait. */
     private static final int LIMIT_SECONDS = 60;
 
     @Option(names = "--databases", description = "Databases (default: ${DEFAULT-VALUE}).")
@@ -60,8 +60,9 @@ public final class StormBench extends Benchmark {
     private List<String> settings = List.of();
 
     /**
-     * @param waits from the first client's connect to each one's row, in the order in which their passwords were accepted; none for those that failed
-     * @param failures why
+     * @param waits the times from the first client's connect to each client's row, in the order in which their
+     *     passwords were accepted; a client that failed has none
+     * @param failures the errors of those that failed
      */
     private record Storm(List<Duration> waits, List<String> failures) {
 
@@ -75,7 +76,7 @@ public final class StormBench extends Benchmark {
             return waits.size() * 1e3 / samples().percentileMillis(100);
         }
 
-        /** How many of those that came later were served before the one that was overtaken most. */
+        /** Returns the highest number of later clients that were served before one client. */
         long overtaken() {
             return IntStream.range(0, waits.size())
                     .mapToLong(client -> waits.subList(client, waits.size()).stream()

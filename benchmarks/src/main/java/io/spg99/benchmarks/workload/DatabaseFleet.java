@@ -15,15 +15,15 @@ import java.util.stream.IntStream;
 /** Many databases of one platform, a hundred to a tenant: {@code tenant_000/db_00000} is the first. */
 public final class DatabaseFleet {
 
-    /** Databases of a tenant. */
+    /** Each tenant has this many databases. */
     public static final int OF_EACH = 100;
 
-    /** Databases that are made, or filled, or stopped at one time. */
+    /** This many databases are created, filled or stopped at a time. */
     private static final int AT_ONCE = 8;
 
     private static final Duration ASLEEP_LIMIT = Duration.ofMinutes(5);
 
-    /** Of the table that {@link #fill} makes. */
+    /** The table that {@link #fill} creates has this many rows. */
     private static final int ROWS = 1000;
 
     public static final String TABLE =
@@ -32,7 +32,7 @@ public final class DatabaseFleet {
     /** Fails unless all rows of that table are there. */
     public static final String QUERY = "SELECT 1 / (count(*) = " + ROWS + ")::int FROM small";
 
-    /** @param user of PostgreSQL, the tenant's */
+    /** @param user the tenant's PostgreSQL user */
     public record Member(String tenant, String name, String user, String password) {}
 
     private final DevProcess dev;
@@ -43,7 +43,7 @@ public final class DatabaseFleet {
         this.members = members;
     }
 
-    /** Makes so many databases, which sleep and have never been awake. */
+    /** Creates this many databases, which have never been awake. */
     public static DatabaseFleet make(DevProcess dev, int databases) throws Exception {
         System.out.printf("making %,d databases%n", databases);
         ApiClient api = dev.api();
@@ -77,7 +77,7 @@ public final class DatabaseFleet {
         return answer.body();
     }
 
-    /** The same databases, of a platform that was started again. */
+    /** Returns the same databases on a platform that was started again. */
     public DatabaseFleet on(DevProcess again) {
         return new DatabaseFleet(again, members);
     }
@@ -90,14 +90,17 @@ public final class DatabaseFleet {
         return DriverManager.getConnection(dev.jdbcUrl(member.name()), member.user(), member.password());
     }
 
-    /** Wakes the first so many for the first time, and gives each a small table. */
+    /** Wakes the first {@code count} databases for the first time, and gives each a small table. */
     public void fill(int count) throws Exception {
         System.out.printf("filling %,d%n", count);
         CommonSteps.forEach(
                 members.subList(0, count), AT_ONCE, member -> CommonSteps.executeAndClose(connect(member), TABLE));
     }
 
-    /** Stops the first so many, and waits until all that they have written is in snapshots, as of databases that have slept for a while. */
+    /**
+     * Stops the first {@code count} databases, and waits until all that they have written is in snapshots, as it is
+     * after a longer sleep.
+     */
     public void sleep(int count) throws Exception {
         sleep(members.subList(0, count));
     }

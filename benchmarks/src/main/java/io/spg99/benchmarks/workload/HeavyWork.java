@@ -46,7 +46,7 @@ public final class HeavyWork {
 
     private HeavyWork() {}
 
-    /** @param directory its own, new */
+    /** @param directory a new directory for the servers */
     public static void measure(Path directory, int rounds, int scale, int keys) throws Exception {
         try (LocalPostgres server = LocalPostgres.create(directory.resolve("stock"));
                 DevProcess dev = DevProcess.start(directory.resolve("dev"), "--idle-timeout", "never")) {

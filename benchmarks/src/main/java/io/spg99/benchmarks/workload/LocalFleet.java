@@ -10,12 +10,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Many stock PostgreSQL servers, each over a directory of its own that has existed for a while: what {@link DatabaseFleet} is compared with. */
+/**
+ * Many stock PostgreSQL servers, each on its own existing directory. They are the baseline for a {@link DatabaseFleet}.
+ */
 public record LocalFleet(Path directory, List<LocalPostgres> servers, int atOnce) implements AutoCloseable {
 
     /**
-     * @param settings of PostgreSQL, beside its own
-     * @param atOnce   that are started at one time
+     * @param settings PostgreSQL's settings that differ from the defaults
+     * @param atOnce how many servers are started at a time
      */
     public static LocalFleet make(Path directory, int count, Map<String, String> settings, int atOnce)
             throws Exception {
@@ -34,15 +36,15 @@ public record LocalFleet(Path directory, List<LocalPostgres> servers, int atOnce
         return servers.size();
     }
 
-    /** Those that run. */
+    /** Returns the processes of the running servers. */
     public ProcessorTime.Group processes() {
         return () -> PostgresProcesses.workingIn(directory);
     }
 
     /**
-     * Starts all, as many at one time as the machine does best with, and asks each the same as the others' clients do.
+     * Starts all servers, as many at a time as suits the machine, and runs the query of the platform's clients on each.
      *
-     * @return the time until the last has answered
+     * @return the time until the last one has answered
      */
     public Duration start() throws Exception {
         long begin = System.nanoTime();

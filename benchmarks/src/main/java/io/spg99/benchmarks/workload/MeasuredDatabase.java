@@ -8,7 +8,7 @@ import java.time.Duration;
 /** A database with pgbench's tables that {@code BranchBench} copies. */
 public interface MeasuredDatabase extends TpcbClients.Login {
 
-    /** Only a hang reaches it, also with many gigabytes. */
+    /** Only a hang reaches this limit, even with many gigabytes. */
     Duration LIMIT = Duration.ofMinutes(20);
 
     @FunctionalInterface
@@ -20,7 +20,7 @@ public interface MeasuredDatabase extends TpcbClients.Login {
 
     void fill() throws IOException, SQLException;
 
-    /** Returns when it does no more work for what was written to it. */
+    /** Returns when the database has finished the background work for its earlier writes. */
     void rest() throws SQLException;
 
     /** Makes a writable copy and reads a row from it. Returns how long that took, without the copy's removal. */

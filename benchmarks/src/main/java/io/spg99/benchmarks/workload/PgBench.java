@@ -27,7 +27,7 @@ public final class PgBench {
     private static final Pattern FAILED = Pattern.compile("(?m)^number of failed transactions: ([0-9]+)");
     private static final String NO_TRANSACTION = "number of transactions actually processed: 0\n";
 
-    /** Beyond what was asked for: connecting, and the last transactions. */
+    /** A run may take this much longer than its duration, for the logins and the last transactions. */
     private static final Duration GRACE = Duration.ofMinutes(2);
 
     private static final Duration FILL_LIMIT = Duration.ofMinutes(20);
@@ -43,8 +43,8 @@ public final class PgBench {
     }
 
     /**
-     * @param latencies of single transactions
-     * @param ends      when they ended, in microseconds since 1970, sorted
+     * @param latencies those of the single transactions
+     * @param ends when they ended, in microseconds since 1970, sorted
      */
     public record Result(double tps, Measurements latencies, List<Long> ends) {}
 
@@ -76,7 +76,7 @@ public final class PgBench {
      * A duration of zero runs one transaction for each client. So does a run whose logins took all its time, because it
      * would have no result.
      *
-     * @param options which script, which protocol
+     * @param options pgbench's options for the script and the protocol
      */
     public Result run(int clients, Duration duration, List<String> options) throws IOException {
         Path logs = Files.createTempDirectory("spg99-pgbench-");
@@ -100,9 +100,9 @@ public final class PgBench {
     }
 
     /**
-     * Runs, whatever becomes of single transactions, and leaves a line for each of them in files.
+     * Runs pgbench even if single transactions fail, and logs a line for each transaction.
      *
-     * @return what pgbench says in the end
+     * @return pgbench's final output
      */
     public String log(int clients, Duration duration, List<String> options, Path logs) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
@@ -123,7 +123,10 @@ public final class PgBench {
         return Programs.run(command, environment, "", limit);
     }
 
-    /** A line per transaction: client, number, latency in microseconds, script, and when it ended in seconds and microseconds. */
+    /**
+     * Each line of the logs has the client, the transaction's number, its latency in microseconds, the script, and its
+     * end in seconds and microseconds.
+     */
     private static Result result(double tps, Path logs) throws IOException {
         Measurements latencies = new Measurements();
         List<Long> ends = new ArrayList<>();

@@ -30,7 +30,7 @@ public final class SnapshotWatch implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofMillis(100);
 
-    /** The objects are listed that often, because tails of the WAL are soon replaced. */
+    /** The objects are listed this often, because tails of the WAL are soon replaced. */
     private static final int INTERVALS_PER_LISTING = 10;
 
     /** The Pageserver counts as busy in an interval if it replays for more than this share of it. */

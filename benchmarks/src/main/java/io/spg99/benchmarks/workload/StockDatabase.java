@@ -16,7 +16,7 @@ public final class StockDatabase implements MeasuredDatabase, AutoCloseable {
     private final Path copy;
     private final int accounts;
 
-    /** @param directory its own, new */
+    /** @param directory a new directory for the server */
     public StockDatabase(Path directory, int accounts) throws IOException {
         this(LocalPostgres.create(directory), directory.resolve("copy"), accounts);
         server.start();

@@ -21,7 +21,7 @@ public final class StockPair implements AutoCloseable {
     private @Nullable LocalPostgres standby;
     private int made;
 
-    /** @param directory its own, new */
+    /** @param directory a new directory for both servers */
     public StockPair(Path directory, Map<String, String> settings) throws IOException {
         this.directory = directory;
         this.settings = settings;
@@ -51,7 +51,7 @@ public final class StockPair implements AutoCloseable {
                 "INSERT INTO lost VALUES (now())");
     }
 
-    /** Leads to whichever server accepts writes. */
+    /** Returns a URL that connects to whichever server accepts writes. */
     public String jdbcUrl() {
         return "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/postgres?sslmode=disable&targetServerType=primary&hostRecheckSeconds=0"
                 .formatted(primary.port(), Objects.requireNonNull(standby).port());

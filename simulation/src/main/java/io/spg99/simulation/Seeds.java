@@ -30,7 +30,7 @@ final class Seeds {
             Coverage.Visited.values(),
             List.of("io.spg99.safekeeper.receive", "io.spg99.storage.safekeeper", "io.spg99.safekeeper.serve"));
 
-    /** Some seeds of this one must fail, or the simulation could not tell whether writers check the group. */
+    /** Some seeds of this simulation must fail, because otherwise it could not tell whether writers check the group. */
     static final Seeds WAL_WITHOUT_GROUP_CHECK = new Seeds(WalSimulation::runWithoutGroupCheck, WAL.states, WAL.loud);
 
     static final Seeds HISTORY = new Seeds(
@@ -47,7 +47,7 @@ final class Seeds {
     private final OneSeed simulation;
     private final Enum<?>[] states;
 
-    /** Loggers of production code that the simulation does not replace: thousands of runs would flood them. */
+    /** The loggers of the production code that the simulation does not replace. Thousands of runs would flood them. */
     private final List<String> loud;
 
     /** @param failed the lowest seed that broke a rule */
@@ -71,7 +71,7 @@ final class Seeds {
                 .toList();
     }
 
-    /** What production code logs by itself goes into the trace of the one run. */
+    /** Sends the production code's own log into the trace of this run. */
     private <T> T logInto(Trace trace, Callable<T> run) throws Exception {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
@@ -98,9 +98,10 @@ final class Seeds {
     }
 
     /**
-     * Runs seeds {@code [from, from + count)} on as many threads as there are processors, until all are done or one fails.
+     * Runs seeds {@code [from, from + count)} on as many threads as there are processors, until all are done or one
+     * fails.
      *
-     * @param progress told how many are done, now and then
+     * @param progress is told from time to time how many are done
      */
     Result run(long from, long count, LongConsumer progress) {
         AtomicLong next = new AtomicLong(from);
@@ -139,7 +140,7 @@ final class Seeds {
     }
 
     /**
-     * On a thread of the kind that the fibers are: to hand over a turn costs little between them.
+     * Runs one seed on a virtual thread, as the fibers are, because switching between virtual threads is cheap.
      *
      * @throws Violation if a rule is broken
      */
@@ -164,7 +165,7 @@ final class Seeds {
         }
     }
 
-    /** Runs a seed that broke a rule once more and tells what happened last. */
+    /** Runs a failed seed again, and returns the end of its trace. */
     String explain(long seed) {
         Trace trace = Trace.last(TRACE_LINES);
         String what;

@@ -8,21 +8,21 @@ import io.spg99.simulation.world.Coverage.Visited;
 import io.spg99.storage.safekeeper.TimelineBase;
 
 /**
- * Object storage and the Pageserver, as far as rule W6 sees them: WAL that the quorum has is archived now and then, and a
- * snapshot of it published, on which the next generation starts.
+ * Stands in for object storage and the Pageserver, as far as rule W6 concerns them. From time to time it archives the
+ * quorum's WAL and publishes a snapshot, on which the next generation starts.
  */
 final class ArchiveSim {
 
     /**
-     * What generations start on.
+     * A snapshot on which generations start.
      *
-     * @param history lineage up to {@code position}
-     * @param position end of a record; nothing in the snapshot is newer
-     * @param record   begin of that record; zero if there is none
+     * @param history the lineage up to {@code position}
+     * @param position the end of a record; nothing in the snapshot is newer
+     * @param record the beginning of that record; zero if there is none
      */
     record Snapshot(WalHistory history, Lsn position, Lsn record) {
 
-        /** Where the WAL has to begin that a start needs; everything before it is archived. */
+        /** Returns the position from which a start needs WAL. Everything before it is archived. */
         Lsn horizon() {
             return position.segmentStart(GenerationWal.SEGMENT_SIZE);
         }

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** How often the simulation was in the states that matter. */
+/** Counts how often the simulation has reached the states that matter. */
 public final class Coverage {
 
     /** The states of the WAL simulation. */
@@ -12,7 +12,7 @@ public final class Coverage {
         COMMITS_ACKNOWLEDGED,
         GENERATIONS_PREPARED,
         GENERATIONS_READY,
-        /** A Prepare that another one was faster than. */
+        /** Another Prepare has overtaken this one. */
         GENERATIONS_SUPERSEDED,
         /** Generations whose owner tried while another owner did. */
         COMPETING_GENERATIONS,
@@ -20,33 +20,33 @@ public final class Coverage {
         PROMISES,
         REFUSALS,
         NUMBERS_THAT_ANOTHER_OWNER_HAD,
-        /** By an owner that two others were established for. */
+        /** A second owner has got a Safekeeper's promise for the same generation. */
         PROMISES_TAKEN_OVER,
         PEER_RECOVERIES,
-        /** The connection ended before the Safekeeper that gave WAL had said all. */
+        /** The connection ended before the Safekeeper that served WAL had sent all of it. */
         PEER_RECOVERIES_BROKEN_OFF,
         FILLED_FROM_PEER_INSTEAD_OF_WRITER,
         UNFOLLOWABLE_WRITERS_REPLACED,
         DIVERGENT_TAILS_CUT,
         SAFEKEEPER_PROCESSES_KILLED,
         SAFEKEEPER_MACHINES_CRASHED,
-        /** With something written that no sync had covered. */
+        /** The crash came after a write that no sync had covered. */
         CRASHES_BETWEEN_WRITE_AND_SYNC,
-        /** Of what was not synced a part was on the disk afterwards. */
+        /** A part of the unsynced data was on the disk after the crash. */
         TORN_TAILS,
         CRASHES_IN_RECOVERY,
         FAILED_SYNCS,
         FULL_DISKS,
         /** A Safekeeper held as much WAL as it may, and took no more. */
         REPORTS_OF_FULL_SAFEKEEPERS,
-        /** So did so many that commits waited for a snapshot. */
+        /** So many Safekeepers were full that commits waited for a snapshot. */
         WAITS_FOR_A_SNAPSHOT,
         DISKS_LOST,
         DISKS_RESTORED,
         /** A new store had taken the place of one that went on running, or came back. */
         REPLACED_STORES_THAT_LIVE_ON,
         PROMISES_OF_REPLACED_STORES,
-        /** A new store was given what the others had, without a writer. */
+        /** A new store was refilled from the others, without a writer. */
         TIMELINES_REFILLED,
         /** A new store followed a writer that the one before it had followed. */
         FORMER_STORES_SHUT_OUT,
@@ -70,9 +70,9 @@ public final class Coverage {
         SEGMENTS_COMPLETED,
         SNAPSHOTS_PUBLISHED,
         SEGMENTS_REMOVED,
-        /** What the generation wrote that was not over yet. */
+        /** A Safekeeper removed WAL of a generation that was still running. */
         SEGMENTS_OF_THE_RUNNING_GENERATION_REMOVED,
-        /** The power went before the removal itself was on the disk. */
+        /** The power failed before the removal of a segment was on the disk. */
         REMOVED_SEGMENTS_BACK,
         /** A Safekeeper lacked what the others had removed. */
         LOGS_BEGUN_AT_THE_HORIZON,

@@ -4,8 +4,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * A thread of an instance. It runs only while the scheduler has handed it the turn, and hands it back when it waits: at any
- * moment one thread of the simulation runs, so that blocking production code is as deterministic as the rest.
+ * A thread of a simulated process. It runs only while the scheduler has given it the turn, which it gives back when it
+ * waits. Only one thread of the simulation runs at a time, so blocking production code is as deterministic as the rest.
  */
 final class Fiber {
 
@@ -13,7 +13,7 @@ final class Fiber {
     private final SimProcess instance;
     private final Thread thread;
 
-    /** What the owner wants to remember of it: the promise under which it was started. */
+    /** The promise under which the fiber was started, which its owner needs later. */
     private final int tag;
 
     private volatile boolean turn;
@@ -42,7 +42,7 @@ final class Fiber {
             checkAlive();
             body.run();
         } catch (Killed e) {
-            // Its instance is no more.
+            // Its process was killed.
         } catch (Throwable e) {
             scheduler.fail(e);
         } finally {
@@ -52,7 +52,7 @@ final class Fiber {
         }
     }
 
-    /** Runs it until it waits again; for the scheduler's thread. */
+    /** Runs the fiber until it waits again. The scheduler's thread calls this. */
     void resume() {
         if (over) {
             return;
@@ -93,16 +93,16 @@ final class Fiber {
         }
     }
 
-    /** Has it look again at what it waits for. */
+    /** Makes the fiber check its condition again. */
     void wake() {
         scheduler.at(instance, scheduler.jitter(), this::resume);
     }
 
     /**
-     * Waits; for this fiber itself.
+     * Waits until the condition holds. Only this fiber calls it.
      *
-     * @param micros limit
-     * @return what {@code ready} says in the end
+     * @param micros the time limit
+     * @return the last result of {@code ready}
      */
     boolean await(BooleanSupplier ready, long micros) {
         checkAlive();
@@ -116,7 +116,7 @@ final class Fiber {
         return ready.getAsBoolean();
     }
 
-    /** Lets others run meanwhile. */
+    /** Pauses this fiber, and lets others run meanwhile. */
     void pause(long micros) {
         await(() -> false, micros);
     }

@@ -12,12 +12,12 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 
 /**
- * The WAL that one generation wrote, from its begin on: pages and records as PostgreSQL 17 writes them, random in content,
- * so that the bytes of two generations are nowhere alike. This is the truth that everything else is compared with.
+ * The WAL that one generation wrote. It has pages and records as PostgreSQL 17 writes them, with random content, so
+ * that the bytes of two generations are nowhere alike. Everything else is compared with it.
  */
 final class GenerationWal {
 
-    /** Two pages: segments are completed often. */
+    /** A segment has only two pages, so that segments are completed often. */
     static final int SEGMENT_SIZE = 16384;
 
     static final long SYSTEM_IDENTIFIER = 0x7123456789abcdefL;
@@ -38,8 +38,8 @@ final class GenerationWal {
     private int length;
 
     /**
-     * @param lineage  up to this generation, which is its last term
-     * @param previous begin of the last record before it
+     * @param lineage the lineage up to this generation, which is its last term
+     * @param previous the beginning of the last record before it
      */
     GenerationWal(SplittableRandom random, WalHistory lineage, Lsn previous) {
         this.random = random;
@@ -48,7 +48,7 @@ final class GenerationWal {
         this.previous = previous;
     }
 
-    /** What initdb wrote. */
+    /** Returns the WAL that initdb wrote. */
     static GenerationWal creation(SplittableRandom random) {
         Lsn start = new Lsn(3L * SEGMENT_SIZE);
         GenerationWal wal = new GenerationWal(random, WalHistory.of(TimelineBase.CREATION, start), Lsn.ZERO);
@@ -143,7 +143,7 @@ final class GenerationWal {
         previous = at;
     }
 
-    /** @param rest bytes of a record that goes on in this page; 0 if one begins */
+    /** @param rest the bytes of a record that continues in this page; 0 if a record begins */
     private void pageHeader(int rest) {
         Lsn page = end();
         if ((page.value() & (PAGE - 1)) != 0) {

@@ -1,6 +1,6 @@
 package io.spg99.simulation.world;
 
-/** Unwinds what runs in an instance that was killed. An error, so that no production code catches it. */
+/** Unwinds the code of a process that was killed. It is an error, so that no production code catches it. */
 final class Killed extends Error {
 
     private static final long serialVersionUID = 1;

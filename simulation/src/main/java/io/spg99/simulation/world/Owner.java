@@ -1,6 +1,6 @@
 package io.spg99.simulation.world;
 
-/** Whoever has a quorum speak for it, and Safekeepers promise to it. */
+/** A process that prepares generations through a quorum, and to which Safekeepers give their promises. */
 interface Owner {
 
     SimProcess instance();

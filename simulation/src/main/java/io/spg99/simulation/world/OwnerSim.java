@@ -13,9 +13,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a Database actor, as far as rules W1 to W6 see it: persists a number that is new to its journal, has the quorum prepare
- * it, starts its writer, has it followed; and once more when the writer ends. In some seeds it keeps a standby, whose
- * number it prepares when the writer or the previous owner is lost. Its quorum is the production code.
+ * One incarnation of a Database actor, as far as rules W1 to W6 concern it. It persists a new generation number, has
+ * the quorum prepare it, starts its writer, and has the Safekeepers follow that. It repeats this when the writer ends.
+ * In some seeds it keeps a standby, whose number it prepares when the writer or the previous owner is lost. Its quorum
+ * is the production code.
  */
 final class OwnerSim implements Owner {
 
@@ -35,7 +36,9 @@ final class OwnerSim implements Owner {
     private boolean ready;
     private boolean worked;
 
-    /** What is asked or will be done last; answers to what was asked before, and what was to be done then, are void. */
+    /**
+     * The number of the latest request or planned action. Answers to earlier requests, and earlier plans, are ignored.
+     */
     private int latest;
 
     OwnerSim(WalSimulation world, String machine, int number) {
@@ -74,7 +77,7 @@ final class OwnerSim implements Owner {
         return ready;
     }
 
-    /** A commit was acknowledged since the last {@link #forgetWork}. */
+    /** Returns true if a commit was acknowledged since the last {@link #forgetWork}. */
     boolean hasWorked() {
         return worked;
     }
@@ -310,7 +313,7 @@ final class OwnerSim implements Owner {
         }
     }
 
-    /** This generation will not be: its writer, if there is one, goes. */
+    /** Abandons this generation, and ends its writer if there is one. */
     private void giveUp() {
         standby.ifPresent(StandbySim::kill);
         standby = Optional.empty();
@@ -322,7 +325,7 @@ final class OwnerSim implements Owner {
         }
     }
 
-    /** Dies; its writer may not notice at once. */
+    /** Kills this owner. Its writer may not notice at once. */
     void crash() {
         if (!instance.isAlive()) {
             return;

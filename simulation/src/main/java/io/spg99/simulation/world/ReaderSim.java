@@ -9,7 +9,7 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Somebody who follows the timeline without being a Safekeeper, such as a stock standby (rule W4). */
+/** A reader that follows the timeline and is no Safekeeper, such as a stock standby (rule W4). */
 final class ReaderSim {
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -56,7 +56,7 @@ final class ReaderSim {
             connection.start(start.plus(Math.max(0, length - scheduler.between(0, 8000))), identity.generation());
             long until = scheduler.now() + scheduler.between(1, 3) * SimScheduler.SECOND;
             while (connection.receive() != null && scheduler.now() < until) {
-                // The Safekeeper's side looks at what is given.
+                // The served WAL is checked on the Safekeeper's side.
             }
         }
     }

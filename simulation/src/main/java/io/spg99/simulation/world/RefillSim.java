@@ -8,8 +8,8 @@ import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 
 /**
- * A new store that has itself given what the others have, as it does when a database sleeps. Here it does so at any time: it is then in the
- * way of whoever writes, and must do no other harm.
+ * A new store that refills itself from the others, as it does while a database sleeps. Here it does so at any time. It
+ * may then disturb a writer, but must do no other harm.
  */
 final class RefillSim implements Owner {
 
@@ -18,7 +18,7 @@ final class RefillSim implements Owner {
     private final QuorumProtocol quorum;
     private final long ownerToken;
 
-    /** @param generation that it takes for itself */
+    /** @param generation the number that the refill takes for itself */
     RefillSim(WalSimulation world, SafekeeperSim of, int number, int generation) {
         SimScheduler scheduler = world.scheduler();
         this.world = world;

@@ -30,7 +30,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** A Safekeeper's machine, its disk, which is one store, and the program that runs on it for the time being. */
+/** A Safekeeper's machine, with its disk, which is one store, and the process that currently runs on it. */
 final class SafekeeperSim {
 
     static final TlsIdentity IDENTITY = identity("safekeeper");
@@ -38,7 +38,7 @@ final class SafekeeperSim {
 
     private static final int PORT = 1;
 
-    /** What a chunk is at most, so that a reader is served in several steps. */
+    /** The largest size of a chunk. It is small, so that a reader is served in several steps. */
     private static final int CHUNK = 12_000;
 
     private final SafekeeperId id;
@@ -46,10 +46,10 @@ final class SafekeeperSim {
     /** The one timeline that it stores. The Safekeeper is in the group of that timeline. */
     private final TimelineId timelineId;
 
-    /** Who has the seats, as is written on its disk. */
+    /** The store that has each seat, as this disk records it. */
     private final Map<SafekeeperId, SafekeeperId> stores = new TreeMap<>();
 
-    /** It is new, and the others do not know of it yet: nobody finds it. */
+    /** Whether the store is new and the others do not know it yet, so that nobody finds it. */
     private boolean waits;
 
     private boolean replaced;
@@ -64,19 +64,19 @@ final class SafekeeperSim {
     private @Nullable SimRef<SafekeeperCommand> ref;
     private Map<TimelineId, ServedTimeline> served = new HashMap<>();
 
-    /** Running streams by number: the order in which they are woken must not be a hash table's. */
+    /** The running streams, sorted by number, so that the order in which they are woken is deterministic. */
     private final Map<Integer, Sending> sending = new TreeMap<>();
 
     private int streams;
 
-    /** Highest promise that was ever answered, unless the disk was lost since. */
+    /** The highest promise that was ever answered, unless the disk was lost since. */
     private int answeredPromise;
 
     private TimelineLog.@Nullable View verified;
     private boolean establishing;
     private boolean diedCutting;
 
-    /** It stands where another one stood. */
+    /** Whether this store has replaced another one. */
     private final boolean successor;
 
     private final PlannedDeath death = new PlannedDeath();
@@ -87,7 +87,7 @@ final class SafekeeperSim {
         return new TlsIdentity(Path.of(name), Path.of(name), Path.of(name), Path.of(name));
     }
 
-    /** @param successor another store had its seat */
+    /** @param successor whether another store had its seat before */
     SafekeeperSim(SafekeeperId id, boolean successor, WalSimulation world) {
         this(id, world.base().timeline(), successor, world);
     }
@@ -114,7 +114,7 @@ final class SafekeeperSim {
                 scheduler, coverage, GenerationWal.SEGMENT_SIZE, this::diskStep, this::writing, this::removing);
     }
 
-    /** The store's. */
+    /** Returns the store's ID. */
     SafekeeperId id() {
         return id;
     }
@@ -136,7 +136,7 @@ final class SafekeeperSim {
         return Objects.requireNonNull(ref, "it does not run");
     }
 
-    /** It hears that this store has its seat; on its disk before it says so. */
+    /** Learns that this store has its seat, and writes that to disk before it answers. */
     void learn(SafekeeperId store) {
         SafekeeperId known = stores.get(store.seat());
         if (known == null || store.hasReplaced(known)) {
@@ -152,7 +152,7 @@ final class SafekeeperSim {
         return List.copyOf(stores.values());
     }
 
-    /** Both others know of it: it can be found. */
+    /** Makes the store discoverable, once both others know it. */
     void takeSeat() {
         waits = false;
         SimRef<SafekeeperCommand> door = ref;
@@ -165,7 +165,7 @@ final class SafekeeperSim {
         return !replaced;
     }
 
-    /** Another one has its seat, which it does not know yet. */
+    /** Notes that another store has taken its seat, which this one does not know yet. */
     void replaced() {
         replaced = true;
     }
@@ -201,7 +201,7 @@ final class SafekeeperSim {
         return machine();
     }
 
-    // Life
+    // ---- the life cycle ----
 
     void start() {
         network().machineDown(machine(), false);
@@ -282,7 +282,7 @@ final class SafekeeperSim {
         }
     }
 
-    /** The program ends at once; with {@code powerCut} the whole machine does. */
+    /** Kills the process at once, and with {@code powerCut} the whole machine. */
     void kill(boolean powerCut) {
         SimProcess running = instance;
         if (running == null) {
@@ -311,7 +311,7 @@ final class SafekeeperSim {
         }
     }
 
-    /** Dies soon, in the middle of something. */
+    /** Makes the process die soon, in the middle of an operation. */
     void dieAfter(int steps, boolean powerCut) {
         death.plan(steps, powerCut);
     }
@@ -324,12 +324,15 @@ final class SafekeeperSim {
         }
     }
 
-    /** The machine is gone, and its disk with it. */
+    /** Removes the machine and its disk for good. */
     void end() {
         kill(true);
     }
 
-    /** True if its word counts: it has a log, and that was not begun again after a loss, nor created again. */
+    /**
+     * Returns true if its promises count: it has a log, and that was neither begun again after a loss nor created
+     * again.
+     */
     boolean isVoter() {
         if (!disk.isBegun()) {
             return false;
@@ -381,15 +384,15 @@ final class SafekeeperSim {
         }
     }
 
-    // What it shows
+    // ---- the state that it shows ----
 
-    /** What its log says; null if it does not run or has none. */
+    /** Returns the state of its log, or null if it does not run or has no log. */
     TimelineLog.@Nullable View view() {
         ServedTimeline timeline = served.get(timelineId);
         return instance == null || timeline == null ? null : timeline.view();
     }
 
-    /** View that was last found true. */
+    /** Returns the last view that has passed the check. */
     TimelineLog.@Nullable View verified() {
         return verified;
     }
@@ -415,7 +418,7 @@ final class SafekeeperSim {
         diedCutting = false;
     }
 
-    /** An answer leaves. */
+    /** Is called when an answer leaves the Safekeeper. */
     void leaves(SafekeeperReply reply, Owner to) {
         scheduler.say(() -> "-> " + to.instance() + " " + reply);
         switch (reply) {
@@ -450,7 +453,7 @@ final class SafekeeperSim {
         }
     }
 
-    // The WAL server
+    // ---- the WAL server ----
 
     private static final class Sending {
         private final SimConnection connection;
@@ -467,7 +470,7 @@ final class SafekeeperSim {
         }
     }
 
-    /** After each step: whom the bell was rung for is sent what there is. */
+    /** Sends the available WAL to the streams that were notified. It is called after each step. */
     void afterStep() {
         SimProcess running = instance;
         if (running == null || sending.isEmpty()) {

@@ -46,7 +46,7 @@ final class SimBucket extends ForwardingObjectStore {
         return store;
     }
 
-    /** For the simulation itself, which no fault strikes. */
+    /** The simulation itself calls this, so it has no faults. */
     boolean has(String key) {
         return objects.has(key);
     }

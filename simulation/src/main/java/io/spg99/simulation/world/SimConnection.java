@@ -9,10 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** Both ends of one replication connection, and the two ways between them. */
+/** Both ends of one replication connection, and the two directions between them. */
 final class SimConnection implements ReplicationConnection {
 
-    /** What a server does. */
+    /** The server's side of a connection. */
     interface Server {
 
         /** Checks the login, before anything else. */
@@ -36,7 +36,7 @@ final class SimConnection implements ReplicationConnection {
         T run() throws ReplicationException;
     }
 
-    /** One way: keeps the order, holds everything back while it is blocked. */
+    /** One direction of the connection. It keeps the order, and holds everything back while it is blocked. */
     private final class Way {
         private final SimProcess from;
         private final SimProcess to;
@@ -65,7 +65,7 @@ final class SimConnection implements ReplicationConnection {
             if (to.isAlive()) {
                 scheduler.as(to, delivery);
             } else if (!network.isDown(to.machine())) {
-                // A reset.
+                // The connection is reset.
                 if (to.equals(client)) {
                     clientGone();
                 } else {
@@ -79,7 +79,7 @@ final class SimConnection implements ReplicationConnection {
         }
     }
 
-    /** Stands in the inbox for the end of the stream. */
+    /** Marks the end of the stream in the inbox. */
     private static final Object END = new Object();
 
     private final SimScheduler scheduler;
@@ -93,7 +93,7 @@ final class SimConnection implements ReplicationConnection {
     private boolean clientOpen = true;
     private boolean serverOpen = true;
 
-    /** The client has it in hand. */
+    /** Whether the client has got the connection. */
     private boolean opened;
 
     private @Nullable Fiber waiting;
@@ -121,7 +121,7 @@ final class SimConnection implements ReplicationConnection {
         return endpoint.instance();
     }
 
-    /** The client's certificate is a Safekeeper's. */
+    /** Returns true if the client's certificate is a Safekeeper's. */
     boolean isPeer() {
         return target.identity().equals(SafekeeperSim.IDENTITY);
     }
@@ -134,7 +134,7 @@ final class SimConnection implements ReplicationConnection {
         opened = true;
     }
 
-    /** The client has it in hand and has not let go of it. */
+    /** Returns true if the client has got the connection, and has not closed it. */
     boolean isInUse() {
         return opened && clientOpen;
     }
@@ -143,7 +143,7 @@ final class SimConnection implements ReplicationConnection {
         return serverOpen;
     }
 
-    // The client's end
+    // ---- the client's end ----
 
     private <T> T call(Call<T> call) throws ReplicationException {
         Answer<T> answer = new Answer<>();
@@ -223,7 +223,7 @@ final class SimConnection implements ReplicationConnection {
         });
     }
 
-    /** What slots are for, a writer that removes WAL, is not simulated: it keeps all. */
+    /** Does nothing, because the simulated writer needs no slot to keep its WAL. */
     @Override
     public void ensureSlot(String name) {}
 
@@ -258,7 +258,7 @@ final class SimConnection implements ReplicationConnection {
 
     @Override
     public @Nullable ReplicationMessage poll() throws ReplicationException {
-        // Between taking and syncing: others may come in between.
+        // Other work may run between the receipt of WAL and its sync.
         if (scheduler.chance(0.1)) {
             scheduler.ownFiber().pause(scheduler.between(1, 2000));
         }
@@ -270,7 +270,7 @@ final class SimConnection implements ReplicationConnection {
 
     private @Nullable ReplicationMessage take() {
         Object next = inbox.remove();
-        // Between receiving and using it; now and then the machine is busy with something else for long.
+        // Other work may run between the receipt and the use, and sometimes takes long.
         if (scheduler.chance(0.05)) {
             scheduler.ownFiber().pause(scheduler.between(1, 2000));
         } else if (scheduler.chance(0.005)) {
@@ -281,7 +281,7 @@ final class SimConnection implements ReplicationConnection {
 
     @Override
     public void status(Lsn flushed) throws ReplicationException {
-        // Between syncing and saying so.
+        // Other work may run between the sync and its report.
         if (scheduler.chance(0.1)) {
             scheduler.ownFiber().pause(scheduler.between(1, 2000));
         }
@@ -327,7 +327,7 @@ final class SimConnection implements ReplicationConnection {
         }
     }
 
-    // The server's end
+    // ---- the server's end ----
 
     void send(ReplicationMessage message) {
         if (serverOpen) {
@@ -335,7 +335,7 @@ final class SimConnection implements ReplicationConnection {
         }
     }
 
-    /** The end of the stream. */
+    /** Sends the end of the stream. */
     void sendEnd() {
         if (serverOpen) {
             toClient.send(() -> arrived(END));
@@ -377,7 +377,7 @@ final class SimConnection implements ReplicationConnection {
         }
     }
 
-    /** Something between the two gives up. */
+    /** Resets the connection, as a device between the two ends would. */
     void reset() {
         clientGone();
         serverGone();

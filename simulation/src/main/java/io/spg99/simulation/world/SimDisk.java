@@ -16,8 +16,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one Safekeeper's timeline. Its machine or its process can be killed before or after any step; what a machine
- * had written and not synced is then there, or not, or in part, sector by sector, as the seed has it.
+ * The disk of one Safekeeper's timeline. Its machine or its process can be killed before or after any step. After the
+ * loss of the machine, the seed decides for each sector whether its unsynced writes are there.
  */
 final class SimDisk implements WalDisk {
 
@@ -30,7 +30,7 @@ final class SimDisk implements WalDisk {
     private final Coverage coverage;
     private final int segmentSize;
 
-    /** Called before and after whatever changes something; may kill. */
+    /** Runs before and after each change, and may kill the process. */
     private final Runnable step;
 
     /** Called before every write of WAL. */
@@ -43,7 +43,7 @@ final class SimDisk implements WalDisk {
     private final Map<SegmentId, byte[]> cached = new HashMap<>();
     private final List<Write> unsynced = new ArrayList<>();
 
-    /** Removed files of which the directory on the disk may still have the name. */
+    /** The removed files whose names may still be in the directory on the disk. */
     private final Map<SegmentId, byte[]> removed = new LinkedHashMap<>();
 
     private byte @Nullable [] control;
@@ -92,12 +92,12 @@ final class SimDisk implements WalDisk {
         return durable.get(segment);
     }
 
-    /** The power is gone and back: of what was not synced any part may be there. */
+    /** Simulates a power loss, after which any part of the unsynced writes may be on the disk. */
     void powerCut() {
         if (!unsynced.isEmpty()) {
             coverage.count(Visited.CRASHES_BETWEEN_WRITE_AND_SYNC);
         }
-        // One fate for all of it, so that everything and nothing are as likely as something.
+        // All sectors share one probability, so that keeping all and keeping none are as likely as keeping some.
         double kept = scheduler.random().nextInt(3) / 2.0;
         boolean some = false;
         boolean all = true;
@@ -133,7 +133,7 @@ final class SimDisk implements WalDisk {
         changed = Lsn.min(changed, new Lsn(write.segment().number() * segmentSize + write.offset() + from));
     }
 
-    /** What would be there if the power went now and everything not synced were lost; to be read only. */
+    /** Returns a read-only view of the disk after a power loss that drops all unsynced writes. */
     WalDisk afterPowerCut() {
         return new WalDisk() {
             @Override
@@ -221,7 +221,7 @@ final class SimDisk implements WalDisk {
         if (!old.isEmpty()) {
             removing.accept(number);
         }
-        // In the order in which a directory has them.
+        // The order is random, as that of a directory is.
         while (!old.isEmpty()) {
             SegmentId segment = old.remove(scheduler.random().nextInt(old.size()));
             cached.remove(segment);
@@ -234,7 +234,7 @@ final class SimDisk implements WalDisk {
         }
     }
 
-    /** What may be given up is given up at once: whoever needs it all the same is found. */
+    /** Drops the other bytes at once, so that the simulation finds any code that still needs them. */
     @Override
     public void keepOnly(SegmentId segment, int from, int to) {
         step.run();

@@ -14,8 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Machines and what is between them. Messages of actors are lost, delayed, doubled and overtaken; streams keep their order,
- * stall while the way is blocked, and break.
+ * The machines and the network between them. Actors' messages are lost, delayed, duplicated and reordered. Streams keep
+ * their order, stall while their path is blocked, and break.
  */
 final class SimNetwork {
 
@@ -46,7 +46,7 @@ final class SimNetwork {
         this.coverage = coverage;
     }
 
-    /** Shares of messages that are lost, doubled, late. */
+    /** Sets the shares of messages that are lost, duplicated or late. */
     void trouble(double lost, double doubled, double late) {
         loss = lost;
         doubling = doubled;
@@ -86,7 +86,7 @@ final class SimNetwork {
         return scheduler.chance(lateness) ? usual + scheduler.between(1000, 800 * SimScheduler.MILLI) : usual;
     }
 
-    /** Sends an actor's message from whoever runs now. */
+    /** Sends an actor's message from the process that is running now. */
     void send(SimProcess to, Runnable delivery) {
         SimProcess from = scheduler.current();
         if (from == null || !from.isAlive()) {
@@ -115,7 +115,7 @@ final class SimNetwork {
         }
     }
 
-    // Streams
+    // ---- streams ----
 
     void onStatus(StatusListener listener) {
         statuses = listener;
@@ -135,7 +135,7 @@ final class SimNetwork {
         return endpoints.get(host + ":" + port);
     }
 
-    /** How an instance opens connections. */
+    /** Returns the connector with which a process opens connections. */
     ReplicationConnection.Connector connector(SimProcess client) {
         return target -> open(client, target);
     }
@@ -168,7 +168,7 @@ final class SimNetwork {
         return List.copyOf(connections);
     }
 
-    /** The kernel of a killed process says so to the other ends; a machine without power says nothing. */
+    /** The kernel of a killed process closes its connections. A machine without power tells the other ends nothing. */
     void instanceDied(SimProcess instance, boolean powerCut) {
         for (SimConnection connection : connections()) {
             if (connection.client().equals(instance)) {

@@ -32,7 +32,7 @@ final class SimObjects implements ObjectStore {
         this.removed = removed;
     }
 
-    /** For the simulation itself, which no fault strikes. */
+    /** The simulation itself calls this, so it has no faults. */
     boolean has(String key) {
         return objects.containsKey(key);
     }

@@ -6,7 +6,7 @@ final class SimProcess {
     private final String name;
     private final String machine;
 
-    /** Of a writer; 0 for everybody else. */
+    /** A writer's generation; 0 for any other process. */
     private final int generation;
 
     private boolean alive = true;

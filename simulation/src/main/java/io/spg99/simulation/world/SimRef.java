@@ -5,8 +5,8 @@ import org.apache.pekko.actor.ActorPath;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A ref that leads into the simulation. Pekko does not mean ActorRef to be implemented; no actor system ever sees this one,
- * only code that tells it things.
+ * An ActorRef that delivers into the simulation. Pekko does not intend ActorRef to be implemented, but no actor system
+ * ever sees this one. Only code that sends it messages does.
  */
 final class SimRef<T> implements ActorRef<T> {
 
@@ -26,13 +26,13 @@ final class SimRef<T> implements ActorRef<T> {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // as Pekko does it: who takes a T takes a U
+    @SuppressWarnings("unchecked") // As in Pekko, a ref that takes a T takes a U.
     public <U extends T> ActorRef<U> narrow() {
         return (ActorRef<U>) this;
     }
 
     @Override
-    @SuppressWarnings("unchecked") // as Pekko does it
+    @SuppressWarnings("unchecked") // Pekko makes the same cast.
     public <U> ActorRef<U> unsafeUpcast() {
         return (ActorRef<U>) this;
     }

@@ -70,7 +70,7 @@ final class SimScheduler {
         fiber = running;
     }
 
-    /** Time that the smallest thing takes. */
+    /** Returns the random duration of the smallest action. */
     long jitter() {
         return random.nextInt(1, 30);
     }
@@ -83,7 +83,7 @@ final class SimScheduler {
         return least >= most ? least : random.nextLong(least, most + 1);
     }
 
-    /** Does {@code action} as {@code instance} in a while, if that is still alive then. */
+    /** Runs {@code action} as {@code instance} after the delay, if that process is still alive then. */
     void at(@Nullable SimProcess instance, long delay, Runnable action) {
         events.add(new Event(now + Math.max(0, delay), order++, instance, action));
     }
@@ -99,7 +99,7 @@ final class SimScheduler {
         }
     }
 
-    /** Runs what comes next; false if nothing does. */
+    /** Runs the next event, and returns false if there is none. */
     boolean step() {
         Event event = events.poll();
         if (event == null) {
@@ -126,7 +126,7 @@ final class SimScheduler {
         try {
             action.run();
         } catch (Killed e) {
-            // The instance is no more.
+            // The process was killed.
         } catch (Violation e) {
             fail(e);
         } catch (RuntimeException e) {

@@ -16,7 +16,9 @@ final class SimTasks implements SimBucket.Faults {
     /** Requests are this slow so that tasks overlap, and so that the grace period ends while they run. */
     private static final long SLOWEST_REQUEST = 12 * SECOND;
 
-    /** Of all stalls of a task together. A late writer thus ends within the hour for which a marker stays. */
+    /**
+     * The limit for all stalls of a task together. A late writer thus ends within the hour for which a marker stays.
+     */
     private static final long LONGEST_STALL = 30 * MINUTE;
 
     @FunctionalInterface

@@ -49,7 +49,7 @@ final class SimTimeline {
     /** A restore has replaced it, so it gets no more commits. */
     boolean former;
 
-    /** Of a restore point, the timeline that it was made from. Nobody writes a point, and only sweeps collect it. */
+    /** The timeline that a restore point was made from. Nobody writes a point, and only sweeps collect it. */
     Optional<SimTimeline> pointOf = Optional.empty();
 
     /** The position from which its replication slots need the WAL. */

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
-/** The timers of one actor; single ones only, as nothing that is simulated has others. */
+/** The timers of one actor. It has only single timers, because no simulated actor uses others. */
 final class SimTimers<T> implements TimerScheduler<T> {
 
     private final SimScheduler scheduler;

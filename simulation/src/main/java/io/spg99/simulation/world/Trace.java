@@ -12,7 +12,7 @@ import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
 import org.slf4j.helpers.NOPLogger;
 
-/** What happened last, in words; costs nothing when it is off. */
+/** Keeps the latest events of a run as text. It costs nothing when it is off. */
 public final class Trace {
 
     private final int most;
@@ -43,7 +43,7 @@ public final class Trace {
         lines.addLast("%,12d µs  %-10s %s".formatted(micros, who == null ? "-" : who, brief(what.get())));
     }
 
-    /** Records as they print themselves, without what is the same in all of them. */
+    /** Shortens the text of records, by leaving out what is the same in all of them. */
     private static String brief(String text) {
         return text.replaceAll("(, )?timeline=00112233[0-9a-f]{24}(, | )?", " ")
                 .replaceAll("Term\\[generation=(\\d+), begin=([0-9A-F/]+)]", "$1@$2")
@@ -52,7 +52,7 @@ public final class Trace {
                 .replaceAll("TimelineBase\\[.*firstWal=[^]]*]", "base");
     }
 
-    /** What the code says that runs now. */
+    /** Adds a line for the process that is running now. */
     public void say(String what) {
         SimScheduler running = scheduler;
         if (running != null) {
@@ -68,7 +68,7 @@ public final class Trace {
         return List.copyOf(lines);
     }
 
-    /** What production code logs. */
+    /** Returns a logger that writes the production code's log into this trace. */
     Logger logger(SimScheduler running) {
         scheduler = running;
         return most == 0 ? NOPLogger.NOP_LOGGER : new TraceLogger(running);

@@ -1,6 +1,6 @@
 package io.spg99.simulation.world;
 
-/** A rule is broken. An error, so that no production code catches it. */
+/** Says that a rule is broken. It is an error, so that no production code catches it. */
 public final class Violation extends AssertionError {
 
     private static final long serialVersionUID = 1;

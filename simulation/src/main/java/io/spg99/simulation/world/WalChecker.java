@@ -20,10 +20,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Knows all that was ever written, promised, acknowledged and served, and holds it against rules W1 to W6. */
+/** Records all that was ever written, promised, acknowledged and served, and checks it against rules W1 to W6. */
 final class WalChecker {
 
-    /** After every position. */
+    /** This LSN is after every position. */
     static final Lsn NOWHERE = new Lsn(-1L);
 
     private final SimScheduler scheduler;
@@ -32,25 +32,28 @@ final class WalChecker {
     /** What each generation wrote. */
     private final Map<Integer, GenerationWal> truth = new HashMap<>();
 
-    /** Per Safekeeper and generation, how far it ever had durable WAL of it. */
+    /** The highest position that each Safekeeper has ever had on disk, by generation. */
     private final Map<SafekeeperSim, Map<Integer, Lsn>> held = new HashMap<>();
 
     /** Per generation, how far commits were acknowledged to clients. */
     private final Map<Integer, Lsn> acknowledged = new TreeMap<>();
 
-    /** The one history: the longest that a commit was acknowledged in or that was given to others than Safekeepers. */
+    /**
+     * The committed history: the longest one in which a commit was acknowledged, or that was served to readers other
+     * than Safekeepers.
+     */
     private WalHistory committed;
 
     private Lsn committedEnd;
 
-    /** Per generation, who has the promises of which Safekeepers; of those that still have the disk it is on. */
+    /** The Safekeepers whose promises each owner has, by generation. A promise counts only while its disk exists. */
     private final Map<Integer, Map<SimProcess, Set<SafekeeperSim>>> promises = new HashMap<>();
 
-    /** Who has chosen where a generation begins. */
+    /** The owner that has chosen where each generation begins. */
     private final Map<Integer, SimProcess> choosers = new HashMap<>();
 
     private final Map<Integer, QuorumReply.Prepared> prepared = new TreeMap<>();
-    /** Of each generation that was chosen or prepared, with its own begin. */
+    /** The lineage of each generation that was chosen or prepared, including its own beginning. */
     private final Map<Integer, WalHistory> begun = new TreeMap<>();
 
     WalChecker(SimScheduler scheduler, Coverage coverage, GenerationWal creation) {
@@ -81,9 +84,9 @@ final class WalChecker {
         return new WalHistory(terms);
     }
 
-    // W1
+    // ---- W1 ----
 
-    /** A promise leaves: a crash now must find it again, and the WAL it speaks of. */
+    /** Checks a promise that is sent: the promise and the WAL that it reports must survive a crash at this moment. */
     void promised(SafekeeperSim safekeeper, Owner to, SafekeeperReply.Promised promise) {
         TimelineLog found = probe(safekeeper);
         int generation = promise.generation();
@@ -106,7 +109,7 @@ final class WalChecker {
         }
     }
 
-    /** Two owners never both have the promise of two for one number. */
+    /** Checks that no two owners both have two promises for one number. */
     private void hasPromise(SafekeeperSim safekeeper, SimProcess owner, int generation) {
         Map<SimProcess, Set<SafekeeperSim>> owners = promises.computeIfAbsent(generation, any -> new HashMap<>());
         if (owners.computeIfAbsent(owner, any -> new HashSet<>()).add(safekeeper)
@@ -124,7 +127,7 @@ final class WalChecker {
         }
     }
 
-    /** A position leaves. */
+    /** Checks a flushed position that a Safekeeper reports. */
     void reported(SafekeeperSim safekeeper, int generation, Lsn flushed) {
         TimelineLog.View view = safekeeper.view();
         boolean has = view != null
@@ -142,7 +145,7 @@ final class WalChecker {
         }
     }
 
-    /** An Established leaves. */
+    /** Checks an Established that a Safekeeper sends. */
     void established(SafekeeperSim safekeeper, Lsn end) {
         TimelineLog.View view = safekeeper.view();
         if (view == null || view.flushed().isBefore(end)) {
@@ -156,7 +159,7 @@ final class WalChecker {
                 end);
     }
 
-    /** What a crash at this moment would leave, all that was not synced being lost. */
+    /** Returns the log that a crash at this moment would leave, if all unsynced writes were lost. */
     private TimelineLog probe(SafekeeperSim safekeeper) {
         coverage.count(Visited.CRASH_PROBES);
         try {
@@ -170,7 +173,10 @@ final class WalChecker {
         }
     }
 
-    /** After a restart everything said before is there still; unless it was being cut when it died. */
+    /**
+     * Checks that a restarted Safekeeper still has all that it has reported, unless it died while it was cutting its
+     * log.
+     */
     void reopened(SafekeeperSim safekeeper, TimelineLog.View before, TimelineLog.View after) {
         if (!safekeeper.diedCutting()) {
             contains("W1", safekeeper + " came back", after, before.history(), before.flushed());
@@ -205,7 +211,7 @@ final class WalChecker {
         return text.toString();
     }
 
-    // W2
+    // ---- W2 ----
 
     /** A Safekeeper writes WAL that it has taken under a promise for {@code generation}. */
     void taken(SafekeeperSim safekeeper, int generation) {
@@ -231,9 +237,9 @@ final class WalChecker {
         }
     }
 
-    // W3 and W6
+    // ---- W3 and W6 ----
 
-    /** Looks at what has changed on a Safekeeper's disk: its log must speak the truth about every byte. */
+    /** Checks the changes on a Safekeeper's disk: every byte that its log claims to have must be right. */
     void changed(SafekeeperSim safekeeper) {
         TimelineLog.View view = safekeeper.view();
         if (view == null) {
@@ -370,9 +376,9 @@ final class WalChecker {
         return all.flip();
     }
 
-    // W4
+    // ---- W4 ----
 
-    /** A Safekeeper gives WAL to somebody who is none; called as the bytes leave. */
+    /** Checks the WAL that a Safekeeper serves to a reader that is no Safekeeper. It is called as the bytes leave. */
     void given(SafekeeperSim safekeeper, WalHistory lineage, Lsn at, ByteBuffer bytes) {
         Lsn end = at.plus(bytes.remaining());
         right(lineage, at, bytes);
@@ -395,7 +401,7 @@ final class WalChecker {
         committed("given to a reader", lineage.upTo(end), end);
     }
 
-    /** WAL on its way is what was written. */
+    /** Checks that WAL in transit equals what was written. */
     void right(WalHistory lineage, Lsn at, ByteBuffer bytes) {
         Lsn end = at.plus(bytes.remaining());
         for (Lsn next = at; next.isBefore(end); ) {
@@ -410,7 +416,7 @@ final class WalChecker {
         }
     }
 
-    // W5 and the one history
+    // ---- W5 and the committed history ----
 
     /** A writer tells a client that its commit, which ends at {@code end}, is done. */
     void acknowledged(int generation, Lsn end) {
@@ -431,7 +437,7 @@ final class WalChecker {
         committed("acknowledged", wal(generation).lineage().upTo(end), end);
     }
 
-    /** A disk is lost: every acknowledged commit is on another one. */
+    /** Checks at the loss of a disk that every acknowledged commit is on another one. */
     void lost(SafekeeperSim lost, Collection<SafekeeperSim> all) {
         promises.values().forEach(owners -> owners.values().forEach(given -> given.remove(lost)));
         acknowledged.forEach((generation, end) -> {
@@ -453,7 +459,7 @@ final class WalChecker {
         });
     }
 
-    /** Either it is part of the one history, or that is part of it. */
+    /** Checks that this history is a prefix of the committed one, or the reverse. */
     private void committed(String what, WalHistory lineage, Lsn end) {
         WalHistory history = whole(lineage);
         Lsn common = history.commonEnd(end, committed, committedEnd);
@@ -479,7 +485,7 @@ final class WalChecker {
                 .formatted(answer.generation(), answer.end(), terms(answer.history()), end, generation);
     }
 
-    /** Where a generation is to begin. */
+    /** Checks the position at which a prepared generation will begin. */
     void prepared(SimProcess owner, QuorumReply.Prepared answer) {
         coverage.count(Visited.GENERATIONS_PREPARED);
         acknowledged.forEach((generation, end) -> {
@@ -504,7 +510,7 @@ final class WalChecker {
         }
     }
 
-    /** Where a generation may recover to, while it is not prepared yet. */
+    /** Checks the position to which a generation may recover before it is prepared. */
     void chosen(SimProcess owner, QuorumEvent.Chosen chosen) {
         beginsOnce(owner, chosen.generation(), chosen.history(), chosen.end());
     }

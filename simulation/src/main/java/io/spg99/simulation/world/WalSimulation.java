@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One run under one seed: three Safekeepers, owners that crash and compete, their writers, a reader, and everything that can
- * go wrong. After a while nothing goes wrong any more; then it has to come to rest: a writer at work, three Safekeepers in step.
- * Every fourth seed also has a {@linkplain OtherGroupSim second group} of Safekeepers.
+ * One run with one seed. It has three Safekeepers, owners that crash and compete, their writers, a reader, and all
+ * kinds of faults. After a while the faults stop, and the system must then recover: a writer must commit, and all three
+ * Safekeepers must catch up. Every fourth seed also has a {@linkplain OtherGroupSim second group} of Safekeepers.
  */
 public final class WalSimulation {
 
@@ -30,7 +30,7 @@ public final class WalSimulation {
     private static final String READER = "reader";
     private static final SafekeeperGroup SECOND_GROUP = new SafekeeperGroup(2);
 
-    /** Generations that a restored journal lacks. */
+    /** A restored journal lacks at most this many generations. */
     private static final int MOST_FORGOTTEN = 3;
 
     /** After this long without faults a writer must be at work. */
@@ -64,21 +64,23 @@ public final class WalSimulation {
     private int lastGeneration;
     private @Nullable OwnerSim incumbent;
 
-    // What this seed is like.
+    // These fields are the parameters of this seed.
     private final long faultEvery;
     private final long faultsUntil;
     private final long commitInterval;
     private final boolean dueling;
 
-    /** Journals are restored from backups, and two owners may write to two of them: numbers come again. */
+    /**
+     * Whether journals are restored from backups. Two owners may then write to two journals, so numbers are used again.
+     */
     private final boolean restoring;
 
-    /** Of every Safekeeper. */
+    /** The limit of each Safekeeper's WAL. */
     private final long maxWal;
 
     private final LineageCuts cuts;
 
-    /** Disks are lost just when they have promised something, and replaced at once. */
+    /** Whether disks are lost right after a promise, and replaced at once. */
     private final boolean forgetful;
 
     private final boolean hasStandbys;
@@ -207,12 +209,12 @@ public final class WalSimulation {
         return writersCheckGroups;
     }
 
-    /** Returns the second group, while it gets in the way of the timeline's own. */
+    /** Returns the second group, while it interferes with the timeline's own. */
     Optional<OtherGroupSim> otherGroup() {
         return otherGroup.filter(group -> !calm);
     }
 
-    /** Nothing goes wrong any more. */
+    /** Returns true once the faults have stopped. */
     boolean isCalm() {
         return calm;
     }
@@ -312,7 +314,7 @@ public final class WalSimulation {
         ensureOwner();
     }
 
-    // Safekeepers
+    // ---- Safekeepers ----
 
     private List<SafekeeperSim> stores() {
         List<SafekeeperSim> all = new ArrayList<>(safekeepers.values());
@@ -327,7 +329,7 @@ public final class WalSimulation {
                 .findFirst();
     }
 
-    /** A Safekeeper's answer leaves for an owner. */
+    /** Is called when a Safekeeper sends an answer to an owner. */
     void leaves(SafekeeperReply reply, Owner to) {
         SimProcess from = scheduler.current();
         SafekeeperSim safekeeper = stores().stream()
@@ -341,7 +343,7 @@ public final class WalSimulation {
                     && forgetful
                     && owners.size() > 1
                     && scheduler.chance(0.1)) {
-                // A promise that supersedes somebody, and is forgotten.
+                // The promise supersedes another owner, and is then lost with the disk.
                 later(300, () -> {
                     if (!calm) {
                         replace(safekeeper, false);
@@ -351,7 +353,7 @@ public final class WalSimulation {
         }
     }
 
-    /** Where two are listed for a seat, it is any of them at any time. */
+    /** If two stores are listed for a seat, each call may return either. */
     Map<SafekeeperId, ActorRef<SafekeeperCommand>> reachable() {
         Map<SafekeeperId, ActorRef<SafekeeperCommand>> any = new LinkedHashMap<>();
         registered.forEach((seat, listed) -> {
@@ -393,7 +395,7 @@ public final class WalSimulation {
         });
     }
 
-    // Owners
+    // ---- owners ----
 
     boolean isCreated() {
         return created;
@@ -403,7 +405,7 @@ public final class WalSimulation {
         created = true;
     }
 
-    /** The journal takes events of one owner only, unless the seed says that even this does not hold. */
+    /** The journal accepts the events of only one owner, unless this seed breaks that rule too. */
     boolean mayPersist(OwnerSim owner) {
         return (dueling && !calm) || owner.equals(incumbent);
     }
@@ -415,7 +417,7 @@ public final class WalSimulation {
                 : lastGeneration;
     }
 
-    /** @param journaled the highest number in the journal of who asks, or the highest it has heard of */
+    /** @param journaled the highest number in the caller's journal, or the highest that it has heard of */
     int nextGeneration(int journaled) {
         int next = (restoring ? journaled : Math.max(journaled, lastGeneration)) + 1;
         lastGeneration = Math.max(lastGeneration, next);
@@ -461,7 +463,7 @@ public final class WalSimulation {
         }
     }
 
-    // What goes wrong
+    // ---- faults ----
 
     private void nemesis() {
         if (calm) {
@@ -573,7 +575,8 @@ public final class WalSimulation {
     /**
      * An empty store takes the place of this one.
      *
-     * @param livesOn the one that is replaced is not lost: it goes on, and comes back after its ends, until somebody tells it
+     * @param livesOn whether the replaced store keeps running, and restarts after its crashes, until it learns of its
+     *     replacement
      */
     private void replace(SafekeeperSim safekeeper, boolean livesOn) {
         if (!othersVote(safekeeper)) {
@@ -613,7 +616,7 @@ public final class WalSimulation {
         }
     }
 
-    /** One after the other, and whenever they are there, the two others write down who has the seat. */
+    /** Has the two other Safekeepers record the new store of the seat, each at a random time at which it is up. */
     private void letIn(SafekeeperSim next) {
         scheduler.at(null, scheduler.between(1, forgetful || calm ? 20 : 800) * SimScheduler.MILLI, () -> {
             List<SafekeeperSim> others = safekeepers.values().stream()
@@ -633,7 +636,7 @@ public final class WalSimulation {
         });
     }
 
-    /** Now and then nobody writes for long enough that a new store helps itself; here somebody may write all the same. */
+    /** Sometimes starts a refill. A real store refills only while nobody writes, but here a writer may be active. */
     private void refillLater(SafekeeperSim next) {
         if (scheduler.chance(0.5)) {
             later(4000, () -> {
@@ -649,7 +652,7 @@ public final class WalSimulation {
         }
     }
 
-    /** One disk at a time: the two others have a say and have all of it between them. */
+    /** Only one disk is lost at a time, so the two other Safekeepers must be voters, and have all WAL between them. */
     private boolean othersVote(SafekeeperSim safekeeper) {
         return created && safekeepers.values().stream().allMatch(other -> other.equals(safekeeper) || other.isVoter());
     }

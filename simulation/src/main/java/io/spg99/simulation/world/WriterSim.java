@@ -24,19 +24,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One generation's PostgreSQL: gets its WAL with the production fetch, then writes records and serves them. A commit is
- * acknowledged as PostgreSQL does it for {@code ANY 2 (sk1, sk2, sk3)}: when two walsenders have been told a flushed
- * position at or beyond it, no matter whose walsenders they are.
+ * Stands in for one generation's PostgreSQL. It gets its WAL with the production fetch, and then writes and serves
+ * records. It acknowledges a commit as PostgreSQL does for {@code ANY 2 (sk1, sk2, sk3)}: when any two walsenders have
+ * been told a flushed position at or beyond it.
  */
 final class WriterSim implements SimConnection.Server {
 
-    /** wal_sender_timeout. */
+    /** PostgreSQL's wal_sender_timeout. */
     private static final long SENDER_TIMEOUT = 10 * SimScheduler.SECOND;
 
-    /** tcp_keepalives_idle and three probes. */
+    /** The time of tcp_keepalives_idle and three probes. */
     private static final long KEEPALIVE = 45 * SimScheduler.SECOND;
 
-    /** A generation writes no more than this, and more only once all is calm: a run must stay short. */
+    /** A generation writes at most this much until the faults have stopped, so that a run stays short. */
     private static final int MOST_WAL = 40_000;
 
     private static final int MOST_MESSAGE = 9_000;
@@ -47,7 +47,7 @@ final class WriterSim implements SimConnection.Server {
         private Lsn flushed = Lsn.ZERO;
         private long heard;
 
-        /** Has been sent everything once: only then does it count. */
+        /** Whether this walsender has caught up once. Only then does it count for commits. */
         private boolean streaming;
 
         private boolean pumping;
@@ -75,7 +75,7 @@ final class WriterSim implements SimConnection.Server {
 
     private final Map<String, SimConnection> slots = new HashMap<>();
 
-    /** Names that no connection gets any more. */
+    /** The names that no connection may use any more. */
     private final Set<String> shutOut = new HashSet<>();
 
     private @Nullable GenerationWal wal;
@@ -156,7 +156,7 @@ final class WriterSim implements SimConnection.Server {
         scheduler.at(instance, SimScheduler.SECOND, this::tick);
     }
 
-    /** Some records, with or without a commit at the end. */
+    /** Writes some records, with or without a commit at the end. */
     private void work() {
         GenerationWal written = wal;
         if (written == null || stopping) {
@@ -244,7 +244,7 @@ final class WriterSim implements SimConnection.Server {
         scheduler.at(instance, SimScheduler.SECOND, this::tick);
     }
 
-    /** The kernel's probes, for connections that do not stream yet. */
+    /** Simulates the kernel's keepalive probes, for connections that do not stream yet. */
     private void keepAlive(SimConnection idle) {
         boolean streams = walsenders.stream().anyMatch(each -> each.connection.equals(idle));
         if (idle.isServerOpen() && !streams && !idle.isInUse()) {
@@ -252,12 +252,12 @@ final class WriterSim implements SimConnection.Server {
         }
     }
 
-    /** The slot that keeps what the quorum lacks has kept more than max_slot_wal_keep_size. */
+    /** Invalidates the slot that keeps the WAL which the quorum lacks, as if it had exceeded max_slot_wal_keep_size. */
     void invalidateSlot() {
         kept = Lsn.max(kept, end().segmentStart(GenerationWal.SEGMENT_SIZE));
     }
 
-    /** A fast shutdown: what was written goes to whoever is connected, then it ends. */
+    /** Performs a fast shutdown: it sends the written WAL to all connected clients, and then ends. */
     void stop() {
         stopping = true;
         scheduler.say(() -> instance + " stops in order");
@@ -300,7 +300,7 @@ final class WriterSim implements SimConnection.Server {
         return new ReplicationConnection.Identity(world.base().systemIdentifier(), generation(), end());
     }
 
-    /** A temporary replication slot: there is one of a name. */
+    /** Claims a temporary replication slot. Only one connection can have a slot of this name. */
     @Override
     public void claim(SimConnection connection, String name) throws ReplicationException {
         SimConnection holder = slots.get(name);

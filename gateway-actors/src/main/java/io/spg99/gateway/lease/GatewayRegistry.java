@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -85,17 +86,15 @@ public final class GatewayRegistry {
         INSTANCE
     }
 
-    /**
-     * @param stopped runs when this actor and its children have stopped, so that no holder is called any more
-     */
-    public record Stop(Runnable stopped) implements Command {}
+    /** The actor stops, and gives the leases back. */
+    public enum Stop implements Command {
+        INSTANCE
+    }
 
-    /**
-     * Stops the registry. The holders keep their leases for the next one.
-     *
-     * @param left runs when no holder is called any more
-     */
-    public record Leave(Runnable left) implements Command {}
+    /** The actor stops, but the holders keep their leases for another registry. */
+    public enum Leave implements Command {
+        INSTANCE
+    }
 
     private record Emptied(String databaseId, long checkouts) implements Command {}
 
@@ -115,27 +114,31 @@ public final class GatewayRegistry {
     private final LeaseSettings settings;
     private final DatabaseLeases leases;
     private final LeaseMetrics metrics;
+    private final Runnable ended;
     private final Map<String, Entry> databases = new HashMap<>();
 
     /** The child that receives the routes for each router. */
     private final Map<Consumer<ReplicaRoutes>, ActorRef<ReplicaRoutes>> routers = new HashMap<>();
 
     private GatewayRegistry(
-            ActorContext<Command> context, LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics) {
+            ActorContext<Command> context, LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics, Runnable ended) {
         this.context = context;
         this.settings = settings;
         this.leases = leases;
         this.metrics = metrics;
+        this.ended = ended;
     }
 
-    public static Behavior<Command> create(LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics) {
-        return Behaviors.setup(context -> new GatewayRegistry(context, settings, leases, metrics).behavior());
+    /** @param ended runs when this actor and its children have stopped for any reason, so no holder is called any more */
+    public static Behavior<Command> create(LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics, Runnable ended) {
+        return Behaviors.setup(context -> new GatewayRegistry(context, settings, leases, metrics, ended).behavior());
     }
 
     private Behavior<Command> behavior() {
         return Behaviors.receive(Command.class)
                 .onMessage(Command.class, this::onCommand)
                 .onSignal(Terminated.class, this::onTerminated)
+                .onSignal(PostStop.class, _ -> onPostStop())
                 .build();
     }
 
@@ -167,11 +170,11 @@ public final class GatewayRegistry {
             case EndDemand end ->
                 Optional.ofNullable(routers.remove(end.router())).ifPresent(context::stop);
             case Emptied emptied -> onEmptied(emptied);
-            case Leave leave -> {
-                return leave(leave.left());
+            case Leave _ -> {
+                return leave();
             }
-            case Stop stop -> {
-                return Behaviors.stopped(stop.stopped()::run);
+            case Stop _ -> {
+                return Behaviors.stopped();
             }
         }
         return Behaviors.same();
@@ -209,18 +212,24 @@ public final class GatewayRegistry {
     /**
      * The children are told first, because a child that its parent stops tells its holders that their writer is lost.
      */
-    private Behavior<Command> leave(Runnable left) {
+    private Behavior<Command> leave() {
         if (databases.isEmpty()) {
-            return Behaviors.stopped(left::run);
+            return Behaviors.stopped();
         }
         databases.values().forEach(entry -> entry.actor.tell(GatewayDatabase.Leave.INSTANCE));
         return Behaviors.receive(Command.class)
                 .onAnyMessage(late -> Behaviors.same())
                 .onSignal(Terminated.class, terminated -> {
                     onTerminated(terminated);
-                    return databases.isEmpty() ? Behaviors.stopped(left::run) : Behaviors.same();
+                    return databases.isEmpty() ? Behaviors.stopped() : Behaviors.same();
                 })
+                .onSignal(PostStop.class, _ -> onPostStop())
                 .build();
+    }
+
+    private Behavior<Command> onPostStop() {
+        ended.run();
+        return Behaviors.same();
     }
 
     private void onConnectFailed(ConnectFailed failed) {

@@ -28,6 +28,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
  *
  * @param tenants tells who may log in
  * @param registry holds the leases
+ * @param ended completes when the registry has stopped, also after a failure
  * @param cancels takes cancel requests that reached other Gateways
  * @param signals takes the signals that SQL at other Gateways sends to this one's clients
  * @param clients answers the API's questions about this Gateway's clients
@@ -37,6 +38,7 @@ record ClusterLink(
         ActorSystem<?> system,
         TenantDirectory tenants,
         ActorRef<GatewayRegistry.Command> registry,
+        CompletionStage<Done> ended,
         ActorRef<CancelRelay.Command> cancels,
         ActorRef<SignalRelay.Command> signals,
         ActorRef<ClientService.Command> clients,
@@ -52,14 +54,16 @@ record ClusterLink(
             LeaseMetrics metrics) {
         CurrentTls tls = pools.gateway().tls();
         CancelRouter router = pools.gateway().cancels();
+        CompletableFuture<Done> ended = new CompletableFuture<>();
         return new ClusterLink(
                 system,
                 tenants,
                 Supervisor.of(system)
                         .spawn(
-                                GatewayRegistry.create(leases, databases, metrics),
+                                GatewayRegistry.create(leases, databases, metrics, () -> ended.complete(Done.getInstance())),
                                 leases.gateway(),
                                 OnFailure.END_NODE_UNTIL_DONE),
+                ended,
                 Supervisor.of(system)
                         .spawn(
                                 CancelRelay.create(router.keys().tagsOfCancelRequests(), router::cancelHere),
@@ -90,10 +94,15 @@ record ClusterLink(
 
     /** Completes when no pool is called any more; pools keep their leases. */
     CompletionStage<Done> leave() {
-        CompletableFuture<Done> left = new CompletableFuture<>();
         close();
-        registry.tell(new GatewayRegistry.Leave(() -> left.complete(Done.getInstance())));
-        return left;
+        registry.tell(GatewayRegistry.Leave.INSTANCE);
+        return ended;
+    }
+
+    /** Gives the leases back, and completes when no pool is called any more. */
+    CompletionStage<Done> stop() {
+        registry.tell(GatewayRegistry.Stop.INSTANCE);
+        return ended;
     }
 
     /** Stops everything but the leases, which are returned when the last client has gone. */

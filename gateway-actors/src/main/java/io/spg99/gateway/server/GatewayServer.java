@@ -344,9 +344,9 @@ public final class GatewayServer {
         if (late || clients.size() == 0) {
             // The loops run their queued tasks before they end.
             pools.publishTraffic();
-            // The actor system may be gone already, in which case the Stop gets no reply.
+            // The actors may have no thread, and the stop must end anyway.
             loops.schedule(this::stopLoops, 1, TimeUnit.SECONDS);
-            cluster.registry().tell(new GatewayRegistry.Stop(this::stopLoops));
+            cluster.latest().stop().thenRun(this::stopLoops);
         } else {
             loops.schedule(() -> awaitClosed(deadline), 20, TimeUnit.MILLISECONDS);
         }

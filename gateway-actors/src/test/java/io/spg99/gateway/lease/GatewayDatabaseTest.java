@@ -44,7 +44,8 @@ class GatewayDatabaseTest {
         return actors.spawn(GatewayRegistry.create(
                 new LeaseSettings("gw", RETRY, RECONNECT),
                 (id, command) -> database.ref().tell(command),
-                metrics));
+                metrics,
+                () -> database.ref().tell(LEFT)));
     }
 
     private void timePasses(Duration step) {
@@ -330,7 +331,7 @@ class GatewayDatabaseTest {
     void givenSessions_whenTheGatewayLeavesTheCluster_thenTheyAreNotCalledAndTheNextRegistryRenewsTheirLease() {
         Session session = new Session();
         leased(session);
-        registry.tell(new GatewayRegistry.Leave(() -> database.ref().tell(LEFT)));
+        registry.tell(GatewayRegistry.Leave.INSTANCE);
         database.expectMessage(LEFT);
         session.told.expectNoMessage(A_MOMENT);
         assertEquals(0, meters.get("spg99.lease.active").gauge().value());

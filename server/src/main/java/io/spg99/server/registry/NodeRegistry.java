@@ -17,6 +17,7 @@ import io.spg99.server.registry.NodeTable.Load;
 import io.spg99.server.settings.NodeRole;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -116,9 +117,9 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
     private final ActorContext<ReplicatedRegistry.Message<NodeRecords>> context;
 
     /** The key of this map and of the next is the member's UID. */
-    private final Map<Long, SeenMember> members = new HashMap<>();
+    private final Map<Long, SeenMember> members;
 
-    private final Map<Long, Load> loads = new HashMap<>();
+    private final Map<Long, Load> loads;
 
     private final Repetition repetition = new Repetition();
 
@@ -134,10 +135,19 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
                 stored,
                 ports.store(),
                 failure -> LOG.warn("cannot store the list of nodes, will retry: {}", failure.toString()));
-        return ReplicatedRegistry.create(RULES, file, registry -> new NodeRegistry(registry, ports));
+        // These outlive a restart of the actor. Pekko repeats the members one by one, so running ones would look lost.
+        Map<Long, SeenMember> members = new HashMap<>();
+        Map<Long, Load> loads = new HashMap<>();
+        return ReplicatedRegistry.create(RULES, file, registry -> new NodeRegistry(registry, ports, members, loads));
     }
 
-    private NodeRegistry(ReplicatedRegistry<NodeRecords> registry, Ports ports) {
+    private NodeRegistry(
+            ReplicatedRegistry<NodeRecords> registry,
+            Ports ports,
+            Map<Long, SeenMember> members,
+            Map<Long, Load> loads) {
+        this.members = members;
+        this.loads = loads;
         this.registry = registry;
         this.context = registry.context();
         this.ports = ports;
@@ -151,9 +161,18 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
                 .tell(Subscribe.create(
                         context.messageAdapter(ClusterEvent.ReachabilityEvent.class, ReachabilityChanged::new),
                         ClusterEvent.ReachabilityEvent.class));
+        forgetFormerMembers();
         // A failure may have come between a change of the records and its effect on this node.
         ports.drain().accept(records().drained(self.name()));
         ports.publish().accept(table());
+    }
+
+    /** A failure may have cost the event of a removal, and Pekko does not repeat that one. */
+    private void forgetFormerMembers() {
+        Set<Long> present = new HashSet<>();
+        cluster.state().getMembers().forEach(member -> present.add(member.uniqueAddress().longUid()));
+        members.keySet().retainAll(present);
+        loads.keySet().retainAll(present);
     }
 
     @Override

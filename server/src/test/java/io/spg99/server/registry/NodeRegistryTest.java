@@ -15,9 +15,11 @@ import io.spg99.server.compute.Drain;
 import io.spg99.server.member.ClusterBootstrap;
 import io.spg99.server.member.MemberSystem;
 import io.spg99.server.member.NodeFixtures;
+import io.spg99.server.member.ReplicatedRegistry;
 import io.spg99.server.settings.MemberSettings;
 import io.spg99.server.settings.NodeRole;
 import io.spg99.testrules.Slow;
+import io.spg99.testrules.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +29,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
@@ -76,6 +81,16 @@ class NodeRegistryTest {
                     nodes.change(name, change).toCompletableFuture().join());
         }
 
+        void runOnRegistry(Runnable step) {
+            UnaryOperator<NodeRecords> noChange = records -> {
+                step.run();
+                return records;
+            };
+            system.classicSystem()
+                    .actorSelection("/system/" + NodeRegistry.NAME)
+                    .tell(new ReplicatedRegistry.Update<>(noChange, system.ignoreRef()), ActorRef.noSender());
+        }
+
         void stop() {
             system.terminate();
             system.getWhenTerminated().toCompletableFuture().join();
@@ -112,6 +127,24 @@ class NodeRegistryTest {
                 .pollInterval(Duration.ofMillis(20))
                 .ignoreExceptions()
                 .untilAsserted(assertion);
+    }
+
+    @Test
+    void givenARegistryThatHasFailed_thenItKnowsTheMembersAndTheirReportsFromItsFirstMessageOn() throws IOException {
+        Running first = start("db1");
+        await(() -> assertEquals(List.of("up"), first.states()));
+        start("db2", first.address());
+        await(() -> assertEquals(List.of("up", "up"), first.states()));
+        first.change("db2", Change.DRAIN);
+        await(() -> assertEquals(List.of("up", "drained"), first.states()));
+        CompletableFuture<List<String>> afterRestart = new CompletableFuture<>();
+
+        first.runOnRegistry(() -> {
+            first.runOnRegistry(() -> afterRestart.complete(first.states()));
+            throw new IllegalStateException("the test makes the actor fail");
+        });
+
+        assertEquals(List.of("up", "drained"), Waits.get(afterRestart));
     }
 
     @Test

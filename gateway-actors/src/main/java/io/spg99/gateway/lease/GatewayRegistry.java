@@ -121,7 +121,11 @@ public final class GatewayRegistry {
     private final Map<Consumer<ReplicaRoutes>, ActorRef<ReplicaRoutes>> routers = new HashMap<>();
 
     private GatewayRegistry(
-            ActorContext<Command> context, LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics, Runnable ended) {
+            ActorContext<Command> context,
+            LeaseSettings settings,
+            DatabaseLeases leases,
+            LeaseMetrics metrics,
+            Runnable ended) {
         this.context = context;
         this.settings = settings;
         this.leases = leases;
@@ -130,7 +134,8 @@ public final class GatewayRegistry {
     }
 
     /** @param ended runs when this actor and its children have stopped for any reason, so no holder is called any more */
-    public static Behavior<Command> create(LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics, Runnable ended) {
+    public static Behavior<Command> create(
+            LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics, Runnable ended) {
         return Behaviors.setup(context -> new GatewayRegistry(context, settings, leases, metrics, ended).behavior());
     }
 

@@ -60,7 +60,8 @@ record ClusterLink(
                 tenants,
                 Supervisor.of(system)
                         .spawn(
-                                GatewayRegistry.create(leases, databases, metrics, () -> ended.complete(Done.getInstance())),
+                                GatewayRegistry.create(
+                                        leases, databases, metrics, () -> ended.complete(Done.getInstance())),
                                 leases.gateway(),
                                 OnFailure.END_NODE_UNTIL_DONE),
                 ended,

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -134,11 +133,7 @@ final class NodeCommand implements Callable<Integer> {
         requireOptions();
         NodeRole role = checkedRole();
         checkMember();
-        if (!Files.isRegularFile(pki.resolve("ca.crt"))) {
-            throw new UserError(("%s holds no certificate authority: start 'spg99 dev' first,"
-                            + " and set --pki DIR to the subdirectory 'pki' of its data directory")
-                    .formatted(pki.toAbsolutePath().normalize()));
-        }
+        GuestNode.requireAuthority(pki);
         try {
             if (role == NodeRole.GENERATION) {
                 runGenerations();

@@ -49,6 +49,15 @@ public record GuestNode(
 
     private static final Duration STOP_LIMIT = Duration.ofSeconds(9);
 
+    /** @throws UserError if {@code dev} has not created its CA in this directory */
+    public static void requireAuthority(Path pki) {
+        if (!Files.isRegularFile(pki.resolve("ca.crt"))) {
+            throw new UserError(("%s holds no certificate authority: start 'spg99 dev' first,"
+                            + " and set --pki DIR to the subdirectory 'pki' of its data directory")
+                    .formatted(pki.toAbsolutePath().normalize()));
+        }
+    }
+
     /**
      * Returns when the JVM is told to end.
      *
@@ -89,6 +98,8 @@ public record GuestNode(
 
     /** Returns empty if the cluster was lost during the start. */
     private Optional<Node> start(GuestDirectory directory) throws IOException {
+        // The user may have deleted the directory of a dev that has stopped, and opening it would create a new CA.
+        requireAuthority(pki);
         NodeSettings settings = new NodeSettings(
                 "",
                 member,

@@ -69,7 +69,7 @@ final class NodeWatches {
                         // A guest only closes its fence, because it waits for the next dev.
                         settings.isGuest() ? () -> {} : () -> superseded.complete(null),
                         // A local directory answers in the same way when it is missing itself.
-                        ObjectStorage.bucket(context.config()).isPresent()
+                        bucket.isPresent() && !ObjectStorage.isLocal(context.config())
                                 ? context.resources().requests()::confirmRead
                                 : () -> {}),
                 "recovery-watch",

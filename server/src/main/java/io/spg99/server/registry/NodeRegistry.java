@@ -170,7 +170,9 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
     /** A failure may have cost the event of a removal, and Pekko does not repeat that one. */
     private void forgetFormerMembers() {
         Set<Long> present = new HashSet<>();
-        cluster.state().getMembers().forEach(member -> present.add(member.uniqueAddress().longUid()));
+        cluster.state()
+                .getMembers()
+                .forEach(member -> present.add(member.uniqueAddress().longUid()));
         members.keySet().retainAll(present);
         loads.keySet().retainAll(present);
     }

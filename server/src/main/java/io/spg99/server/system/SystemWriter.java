@@ -106,7 +106,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
                                 new LeaseSettings("system-writer-" + id, ACQUIRE_RETRY, RECONNECT_DELAY),
                                 (ignored, command) -> database.tell(new Database.FromGateway(command)),
                                 new LeaseMetrics(new SimpleMeterRegistry()),
- () -> {}),
+                                () -> {}),
                         "system-writer",
                         OnFailure.END_NODE);
         synchronized (this) {

@@ -20,7 +20,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Runs other benchmarks, each in a JVM of its own, and prints the README's table. Their own output goes to standard error.
+ * Runs other benchmarks, each in a JVM of its own, and prints the README's table. Their own output goes to standard
+ * error.
  */
 @Command(
         name = "summary",

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The rows of {@link SummaryBench}: the arguments of a benchmark, and the figures that are read from its output. The sizes
- * are chosen so that all rows together take less than 30 minutes on two slow cores.
+ * The rows of {@link SummaryBench}: the arguments of a benchmark, and the figures that are read from its output. The
+ * sizes are chosen so that all rows together take less than 30 minutes on two slow cores.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The checker does not know that records and List.of are immutable.
 enum SummaryRow {

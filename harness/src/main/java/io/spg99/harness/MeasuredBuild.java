@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The PostgreSQL build that a platform with this process's environment gives to new databases. Stock servers run it too,
- * because otherwise a ratio would also compare two compilers.
+ * The PostgreSQL build that a platform with this process's environment gives to new databases. Stock servers run it
+ * too, because otherwise a ratio would also compare two compilers.
  *
  * @param name as in {@code spg99 postgres list}
  */

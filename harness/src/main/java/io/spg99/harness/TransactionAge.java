@@ -16,8 +16,8 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * Uses up the transaction IDs and multixacts of a database, as the superuser of its writer. Snapshots learn of it through
- * the WAL. A hot standby would take skipped IDs for running transactions, so the database must have no replica.
+ * Uses up the transaction IDs and multixacts of a database, as the superuser of its writer. Snapshots learn of it
+ * through the WAL. A hot standby would take skipped IDs for running transactions, so the database must have no replica.
  */
 public final class TransactionAge implements AutoCloseable {
 

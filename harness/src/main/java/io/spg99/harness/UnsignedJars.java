@@ -17,8 +17,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * Copies of the signed jars of a {@link ClassArchive}, without their signatures. An archive cannot hold the classes of a
- * signed jar, such as Bouncy Castle's, so each JVM would check the signature and load them from the jar. The tests of
+ * Copies of the signed jars of a {@link ClassArchive}, without their signatures. An archive cannot hold the classes of
+ * a signed jar, such as Bouncy Castle's, so each JVM would check the signature and load them from the jar. The tests of
  * the packages run the original jars.
  */
 final class UnsignedJars {

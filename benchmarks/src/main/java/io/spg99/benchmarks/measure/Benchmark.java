@@ -9,7 +9,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A benchmark in a directory of its own, which is gone afterwards. It needs a JVM of its own; see {@link BenchDirectory}. */
+/**
+ * A benchmark in a directory of its own, which is gone afterwards. It needs a JVM of its own; see {@link
+ * BenchDirectory}.
+ */
 @Command(mixinStandardHelpOptions = true)
 public abstract class Benchmark implements Runnable {
 

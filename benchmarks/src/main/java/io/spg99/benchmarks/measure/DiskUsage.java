@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** Asks {@code du}, because Java knows only the lengths of files. Some are sparse, and small ones take a whole block. */
+/**
+ * Asks {@code du}, because Java knows only the lengths of files. Some are sparse, and small ones take a whole block.
+ */
 public final class DiskUsage {
 
     private DiskUsage() {}

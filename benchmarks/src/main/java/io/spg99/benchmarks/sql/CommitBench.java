@@ -239,7 +239,9 @@ public final class CommitBench extends Benchmark {
         return address;
     }
 
-    /** Starts the primary and three standbys, two of which must have each commit. It adds the standbys to the servers. */
+    /**
+     * Starts the primary and three standbys, two of which must have each commit. It adds the standbys to the servers.
+     */
     static void startWithStandbys(LocalPostgres primary, Path directory, List<LocalPostgres> servers)
             throws IOException, SQLException, InterruptedException {
         List<LocalPostgres> standbys = new ArrayList<>();

@@ -86,8 +86,8 @@ record WriteRun(WriteLoad load, int clients, Duration duration, Path directory) 
     }
 
     /**
-     * Returns the transactions of the second at the fifth percentile. A second without any counts too, but an incomplete
-     * last one does not.
+     * Returns the transactions of the second at the fifth percentile. A second without any counts too, but an
+     * incomplete last one does not.
      *
      * @param ends of transactions, in microseconds, sorted
      */

@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 
 /**
- * The rows of {@link BigBench}. Each runs on a stock server with TLS, fsync and the same {@code shared_buffers}, and then
- * on the platform's demo database. After writes, the next measurement waits until the server is idle.
+ * The rows of {@link BigBench}. Each runs on a stock server with TLS, fsync and the same {@code shared_buffers}, and
+ * then on the platform's demo database. After writes, the next measurement waits until the server is idle.
  */
 final class BigWork {
 

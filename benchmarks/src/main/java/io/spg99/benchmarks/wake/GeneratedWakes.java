@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 
 /**
  * Makes the stored state of a timeline look as if a job had woken it once a minute. The generated generations get WAL
- * that a real one has written, so none of their moments can be restored. Call the methods in the order in which they are
- * declared.
+ * that a real one has written, so none of their moments can be restored. Call the methods in the order in which they
+ * are declared.
  */
 final class GeneratedWakes {
 

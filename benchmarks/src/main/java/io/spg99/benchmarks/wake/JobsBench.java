@@ -175,7 +175,9 @@ public final class JobsBench extends Benchmark {
         }
     }
 
-    /** Whether each database sleeps again and has a later job. This wakes none, and stops at the first that is not done. */
+    /**
+     * Whether each database sleeps again and has a later job. This wakes none, and stops at the first that is not done.
+     */
     private static boolean areDone(DevProcess dev, List<DatabaseFleet.Member> members, Instant time) {
         return members.reversed().stream().allMatch(member -> {
             JsonNode database = dev.api().database(member.tenant(), member.name());

@@ -57,7 +57,10 @@ final class SleepingBytes {
         }
     }
 
-    /** A Safekeeper frees the unused part of a segment some seconds after the stop. If it does not, the figure shows that. */
+    /**
+     * A Safekeeper frees the unused part of a segment some seconds after the stop. If it does not, the figure shows
+     * that.
+     */
     private static void awaitShrunkSegment(DevProcess dev, DatabaseFleet.Member member)
             throws IOException, InterruptedException {
         Path wal = walDirectory(dev, timeline(dev, member));

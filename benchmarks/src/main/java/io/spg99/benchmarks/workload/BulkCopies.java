@@ -42,7 +42,9 @@ public final class BulkCopies {
 
     private static final int AT_ONCE = 8;
 
-    /** The tables with rows of a database, the column that names it, and the columns that PostgreSQL does not number. */
+    /**
+     * The tables with rows of a database, the column that names it, and the columns that PostgreSQL does not number.
+     */
     private static final String TABLES = """
             SELECT c.oid::regclass, k.attname, string_agg(quote_ident(a.attname), ', ')
             FROM pg_class c

@@ -9,8 +9,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Counts the blocks that WAL changes. A block counts once in each {@link #RECORDS} records, so the count depends neither
- * on full-page images nor on how often a server makes checkpoints or snapshots.
+ * Counts the blocks that WAL changes. A block counts once in each {@link #RECORDS} records, so the count depends
+ * neither on full-page images nor on how often a server makes checkpoints or snapshots.
  */
 final class ChangedBlocks implements WalRecordWalker.Listener {
 

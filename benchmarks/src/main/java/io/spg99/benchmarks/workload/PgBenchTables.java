@@ -15,7 +15,9 @@ import org.postgresql.copy.CopyManager;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** pgbench's tables with random text in the accounts. pgbench's own filler is blank and compresses to almost nothing. */
+/**
+ * pgbench's tables with random text in the accounts. pgbench's own filler is blank and compresses to almost nothing.
+ */
 public final class PgBenchTables {
 
     public static final int ROWS_PER_SCALE = 100_000;

@@ -105,8 +105,8 @@ public final class SnapshotWatch implements AutoCloseable {
     }
 
     /**
-     * After the last write, returns when less than {@code lag} bytes of the WAL are in no snapshot. A Pageserver that has
-     * found no checkpoint waits for further WAL, so it gets some that changes no block.
+     * After the last write, returns when less than {@code lag} bytes of the WAL are in no snapshot. A Pageserver that
+     * has found no checkpoint waits for further WAL, so it gets some that changes no block.
      */
     public void awaitCatchUp(long lag) throws Exception {
         Lsn end = positions(connection).wal();

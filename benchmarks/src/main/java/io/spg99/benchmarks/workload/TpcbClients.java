@@ -80,7 +80,8 @@ public final class TpcbClients implements AutoCloseable {
     }
 
     /**
-     * Measures what the clients notice of a request that comes after they have run for {@code lead}, and describes that.
+     * Measures what the clients notice of a request that comes after they have run for {@code lead}, and describes
+     * that.
      *
      * @param next returns the request of a round
      */

@@ -151,7 +151,8 @@ public final class GrantRows {
     }
 
     /**
-     * Keeps the grant's database and tenant until the transaction ends, in the order in which their deletion locks them.
+     * Keeps the grant's database and tenant until the transaction ends, in the order in which their deletion locks
+     * them.
      *
      * @return false if one of them is gone
      */

@@ -100,8 +100,8 @@ public final class People {
     }
 
     /**
-     * Deletes a person's keys, and with them their sessions, logins and unfinished sign-ins. It completes when no Gateway
-     * has such a login in its cache. Returns empty if nobody has that name.
+     * Deletes a person's keys, and with them their sessions, logins and unfinished sign-ins. It completes when no
+     * Gateway has such a login in its cache. Returns empty if nobody has that name.
      */
     public CompletionStage<Optional<Revoked>> revoke(ApiKey caller, String name) {
         return sql.of(caller.requester())

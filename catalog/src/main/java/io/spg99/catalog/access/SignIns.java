@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /**
- * Makes the keys of sign-ins. The caller has checked the provider's token, and that it matches the grants. A key is made
- * only from the revision of a grant that was matched.
+ * Makes the keys of sign-ins. The caller has checked the provider's token, and that it matches the grants. A key is
+ * made only from the revision of a grant that was matched.
  */
 public final class SignIns {
 

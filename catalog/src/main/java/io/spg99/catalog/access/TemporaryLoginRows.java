@@ -33,8 +33,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Stores the temporary logins. Each is a random user and password for one database, which the Gateway maps to a role that
- * exists. Only the password's verifier is stored. The caller checks that the key may use the database with that access.
+ * Stores the temporary logins. Each is a random user and password for one database, which the Gateway maps to a role
+ * that exists. Only the password's verifier is stored. The caller checks that the key may use the database with that
+ * access.
  */
 public final class TemporaryLoginRows {
 

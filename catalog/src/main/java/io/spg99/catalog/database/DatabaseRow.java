@@ -43,7 +43,10 @@ public record DatabaseRow(
                 row.getString("name") == null);
     }
 
-    /** Returns the time of the deletion that the last view has. A row that is not hidden has it until its actor is undeleted. */
+    /**
+     * Returns the time of the deletion that the last view has. A row that is not hidden has it until its actor is
+     * undeleted.
+     */
     public Optional<Instant> deletedAt() {
         return view.flatMap(last -> last.history().deletedAt());
     }

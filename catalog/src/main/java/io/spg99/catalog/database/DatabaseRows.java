@@ -159,8 +159,8 @@ public final class DatabaseRows {
 
     /**
      * Gives a database the name {@code to}, and frees {@code from}. Its actor must be told next; until its view has the
-     * new name, the {@link Reconciler} does that too. Fails with {@link CatalogConflict} if the name is taken, or if the
-     * database has neither name.
+     * new name, the {@link Reconciler} does that too. Fails with {@link CatalogConflict} if the name is taken, or if
+     * the database has neither name.
      */
     public CompletionStage<Done> rename(String databaseId, String from, String to) {
         String rename = """
@@ -214,7 +214,9 @@ public final class DatabaseRows {
                                         .getFirst()));
     }
 
-    /** The id comes first, because a branch key could otherwise divert requests by naming a branch like its parent's id. */
+    /**
+     * The id comes first, because a branch key could otherwise divert requests by naming a branch like its parent's id.
+     */
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
         String where = "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1";
         return sql.ofTenant(tenantId)
@@ -267,7 +269,9 @@ public final class DatabaseRows {
         return sql.transaction(connection -> Tallies.by(connection, "build").keySet());
     }
 
-    /** Counts the databases whose scheduled restore point is overdue. It reads only those whose actors have work to do. */
+    /**
+     * Counts the databases whose scheduled restore point is overdue. It reads only those whose actors have work to do.
+     */
     CompletionStage<Long> countOverduePoints() {
         String select = """
                 SELECT count(*) FROM catalog.database
@@ -281,8 +285,8 @@ public final class DatabaseRows {
     }
 
     /**
-     * Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without
-     * a retention was written by an earlier release, which did not archive the end of the WAL.
+     * Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view
+     * without a retention was written by an earlier release, which did not archive the end of the WAL.
      */
     CompletionStage<List<DatabaseRow>> unsettled(String afterId, int limit) {
         String select = DatabaseRow.SELECT + """

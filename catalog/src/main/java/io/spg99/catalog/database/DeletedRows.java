@@ -117,8 +117,9 @@ public final class DeletedRows {
     }
 
     /**
-     * Lists a hidden database again, and its tenant if that is hidden too. The database's actor must be told next; until
-     * its view shows that, the {@link Reconciler} does so too. Fails with {@link CatalogConflict} or {@link CatalogLimit}.
+     * Lists a hidden database again, and its tenant if that is hidden too. The database's actor must be told next;
+     * until its view shows that, the {@link Reconciler} does so too. Fails with {@link CatalogConflict} or {@link
+     * CatalogLimit}.
      *
      * @param deleted the row as the caller has seen it when it checked its rights
      * @param names has the names that the database and its tenant get

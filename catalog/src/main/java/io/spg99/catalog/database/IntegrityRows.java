@@ -57,7 +57,9 @@ public final class IntegrityRows {
     /** Nobody can repair a deleted database, so it is neither scrubbed nor reported. */
     private static final String NOT_HIDDEN = "(d.id IS NULL OR d.name IS NOT NULL)";
 
-    /** The earliest of: the oldest check, and the oldest unchecked database with a row, without one, or the system's. */
+    /**
+     * The earliest of: the oldest check, and the oldest unchecked database with a row, without one, or the system's.
+     */
     private static final String UNCHECKED_SINCE = """
             SELECT least(
                 (SELECT checked_at FROM catalog.integrity i WHERE checked_at IS NOT NULL

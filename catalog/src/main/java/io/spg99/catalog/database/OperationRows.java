@@ -54,8 +54,8 @@ public final class OperationRows {
             Optional<String> tenantId, Optional<List<String>> database, Optional<State> state, Optional<Kind> kind) {}
 
     /**
-     * Nobody can resume a table restore or an import, so it counts as failed once its runner is silent. If the runner was
-     * only cut off, its next report corrects that. No runner could report while the catalog was down.
+     * Nobody can resume a table restore or an import, so it counts as failed once its runner is silent. If the runner
+     * was only cut off, its next report corrects that. No runner could report while the catalog was down.
      */
     private static final String SHOWN = """
             (SELECT o.id, kind, branch_key, tenant_id, tenant, database_id, database, target, losses, started_at, details,

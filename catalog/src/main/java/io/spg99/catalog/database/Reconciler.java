@@ -84,7 +84,10 @@ public final class Reconciler {
                         system.executionContext());
     }
 
-    /** Completes with the number of databases that it has reconciled. A database that does not answer is logged and left as it is. */
+    /**
+     * Completes with the number of databases that it has reconciled. A database that does not answer is logged and left
+     * as it is.
+     */
     public CompletionStage<Integer> run() {
         return startSubscribers("")
                 .thenCompose(started -> from("", 0))

@@ -87,7 +87,9 @@ public final class SiblingRows {
                 .first(SELECT + "WHERE d.tenant_id = ? AND d.name = ?", SiblingRows::entry, tenantId, name);
     }
 
-    /** Returns the databases of the caller's tenant in the order of their names, without those that are being deleted. */
+    /**
+     * Returns the databases of the caller's tenant in the order of their names, without those that are being deleted.
+     */
     public CompletionStage<List<Entry>> page(DatabaseSpec caller, String afterName, int limit) {
         String where = "WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting' ORDER BY d.name LIMIT " + limit;
         return sql.ofTenant(caller.tenantId()).query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName);

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** Keeps the status of a table restore in its {@linkplain OperationRows record}. Times are those of the catalog's server. */
+/**
+ * Keeps the status of a table restore in its {@linkplain OperationRows record}. Times are those of the catalog's
+ * server.
+ */
 public final class TableRestoreRows {
 
     static final String SILENT =

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * Answers the Gateways at each login. An answer is cached for a moment, so that a burst of connections asks the catalog
  * once. A write of this node is seen at once, and a write of another node after that moment.
  *
- * <p>While the catalog is away, a known user gets the last answer for a bounded time. An unknown user waits for its return.
+ * <p>While the catalog is away, a known user gets the last answer for a bounded time. An unknown user waits for its
+ * return.
  */
 public final class LoginDirectory implements TenantDirectory, LoginCache {
 
@@ -81,8 +82,9 @@ public final class LoginDirectory implements TenantDirectory, LoginCache {
     private final Map<Login, Kept> kept;
 
     /**
-     * Temporary logins have their own cache, because they would otherwise displace the tenants. It is reviewed while it has entries, so
-     * that a login which has ended neither stays in memory nor works again in a later outage. Guarded by {@link #kept}.
+     * Temporary logins have their own cache, because they would otherwise displace the tenants. It is reviewed while it
+     * has entries, so that a login which has ended neither stays in memory nor works again in a later outage. Guarded
+     * by {@link #kept}.
      */
     private final Map<Login, Kept> temporary;
 

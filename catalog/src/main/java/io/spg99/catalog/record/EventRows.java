@@ -37,7 +37,9 @@ public final class EventRows {
      */
     public record Row(long id, Optional<String> tenantId, String kind, String json) {}
 
-    /** Finds an event's tenant by the database's ID. That may be gone already, and then the tenant's name or ID decides. */
+    /**
+     * Finds an event's tenant by the database's ID. That may be gone already, and then the tenant's name or ID decides.
+     */
     private static final String OWNER = " coalesce((SELECT tenant_id FROM catalog.database WHERE id = ?),"
             + " (SELECT id FROM catalog.tenant WHERE name = ? OR id = ? LIMIT 1))";
 

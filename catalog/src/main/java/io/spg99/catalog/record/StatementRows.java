@@ -24,7 +24,9 @@ public final class StatementRows {
 
     static final int KEPT = 1000;
 
-    /** A database's statements change under an advisory lock, whose keys are its ID and this number, "stmt" in ASCII. */
+    /**
+     * A database's statements change under an advisory lock, whose keys are its ID and this number, "stmt" in ASCII.
+     */
     private static final int LOCK = 0x73746d74;
 
     /** A database that was deleted meanwhile gets no more rows. */

@@ -12,8 +12,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Stores the figures of statements by time. Older steps are merged into longer ones, so a statement has at most 151 rows.
- * A database's steps are merged when it reports more, so a sleeping one costs no work.
+ * Stores the figures of statements by time. Older steps are merged into longer ones, so a statement has at most 151
+ * rows. A database's steps are merged when it reports more, so a sleeping one costs no work.
  */
 final class StatementSteps {
 

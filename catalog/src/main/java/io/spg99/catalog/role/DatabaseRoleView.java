@@ -6,7 +6,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Has the parts of queries that read {@code catalog.database_role}, the view with the shared roles of each database. */
+/**
+ * Has the parts of queries that read {@code catalog.database_role}, the view with the shared roles of each database.
+ */
 public final class DatabaseRoleView {
 
     /** The view has the positions in this list. */

@@ -24,7 +24,8 @@ import java.util.UUID;
 
 /**
  * The shared roles of a database that SQL creates: those that the statement names, those of its template, and those of
- * the database of the same name that the same role has dropped. Among roles of one name, the first in this order counts.
+ * the database of the same name that the same role has dropped. Among roles of one name, the first in this order
+ * counts.
  *
  * @param named the owner and the creator
  * @param creatorId empty for the tenant's user

@@ -17,13 +17,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The passwords that a database's files still have, although their logins have changed or ended: after a restore, and in
- * a copy of a template. For these, the catalog is the truth. It ignores the writer's report of such a password, until
- * the writer has replaced it.
+ * The passwords that a database's files still have, although their logins have changed or ended: after a restore, and
+ * in a copy of a template. For these, the catalog is the truth. It ignores the writer's report of such a password,
+ * until the writer has replaced it.
  */
 final class OutdatedLogins {
 
-    /** Selects the logins that have come unchanged from the database in the last parameter, through any number of copies. */
+    /**
+     * Selects the logins that have come unchanged from the database in the last parameter, through any number of
+     * copies.
+     */
     private static final String COPIED = """
             WITH RECURSIVE copied (database_id, role, verifier, ancestor) AS (
                 SELECT database_id, role, verifier, database_id
@@ -80,8 +83,8 @@ final class OutdatedLogins {
     }
 
     /**
-     * Changes or ends these logins in the copies of a template too, where they are not shared roles. A password that was
-     * set in the copy stays.
+     * Changes or ends these logins in the copies of a template too, where they are not shared roles. A password that
+     * was set in the copy stays.
      *
      * @param before the template's logins before the change
      * @param after by role; a role that is missing can no longer log in

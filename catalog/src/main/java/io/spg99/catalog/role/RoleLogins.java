@@ -93,7 +93,9 @@ public final class RoleLogins {
         this.cache = cache;
     }
 
-    /** Makes these the only logins in the scope. Rows that are right are only read, because each wake sends them again. */
+    /**
+     * Makes these the only logins in the scope. Rows that are right are only read, because each wake sends them again.
+     */
     public CompletionStage<Done> write(String databaseId, LoginScope scope, List<Login> logins) {
         return save(databaseId, connection -> {
                     List<Login> before = new ArrayList<>(removeOthers(connection, databaseId, scope, logins));

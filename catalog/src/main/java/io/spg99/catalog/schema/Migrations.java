@@ -91,7 +91,9 @@ public final class Migrations {
         record(connection, StoredFormat.V17);
     }
 
-    /** Runs those of the first {@code count} scripts that are missing, so that the tables fit the content of older ones. */
+    /**
+     * Runs those of the first {@code count} scripts that are missing, so that the tables fit the content of older ones.
+     */
     public static void run(Connection connection, int count) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_advisory_lock(" + LOCK + ")");

@@ -5,7 +5,10 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
-/** The tables see the Gateways' cache of logins through this interface, and tell it of each write that can change a login. */
+/**
+ * The tables see the Gateways' cache of logins through this interface, and tell it of each write that can change a
+ * login.
+ */
 public interface LoginCache {
 
     /**

@@ -2,7 +2,9 @@ package io.spg99.catalog.tenant;
 
 import java.util.List;
 
-/** Tools log in to these databases to manage the others. They are created at their first login, and no plan counts them. */
+/**
+ * Tools log in to these databases to manage the others. They are created at their first login, and no plan counts them.
+ */
 public final class MaintenanceDatabases {
 
     public static final String POSTGRES = "postgres";

@@ -196,7 +196,9 @@ public final class TenantRows {
         update(connection, "SELECT FROM catalog.tenant WHERE id = ? FOR UPDATE", tenantId);
     }
 
-    /** Without this lock, the removals of a tenant's last two databases could each see the other, and keep the tenant. */
+    /**
+     * Without this lock, the removals of a tenant's last two databases could each see the other, and keep the tenant.
+     */
     public static void lockOwnerOf(Connection connection, String databaseId) throws SQLException {
         update(connection, """
                 SELECT FROM catalog.tenant WHERE id = (SELECT tenant_id FROM catalog.database WHERE id = ?)

@@ -28,7 +28,9 @@ final class FutureRows {
         this.jumps = new ClockJumps(clock);
     }
 
-    /** It reads the large tables only after a jump of the clock, or if an earlier process has left a time in the future. */
+    /**
+     * It reads the large tables only after a jump of the clock, or if an earlier process has left a time in the future.
+     */
     void correct(Connection connection, Instant now) throws SQLException {
         Instant latest = now.plus(ClusterClock.TOLERANCE);
         if (jumps.hasJumped() || Queries.exists(connection, "SELECT FROM catalog.usage_writer WHERE at > ?", latest)) {

@@ -34,15 +34,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
-/** Stores by the hour what each database has used, also after its deletion, and compares that with the account's plan. */
+/**
+ * Stores by the hour what each database has used, also after its deletion, and compares that with the account's plan.
+ */
 public final class UsageRows {
 
     private static final String CU_HOURS = "coalesce(sum(u.cu_seconds), 0) / 3600";
     private static final String SENT = "coalesce(sum(u.sent_bytes), 0)::bigint";
 
     /**
-     * The databases of a report, each with its period. The margin is for usage that is dated after the deletion, because a
-     * writer was still stopping or its node's clock differs.
+     * The databases of a report, each with its period. The margin is for usage that is dated after the deletion,
+     * because a writer was still stopping or its node's clock differs.
      */
     private static final String REPORTED = """
             (SELECT m.*, asked.since, asked.until

@@ -23,7 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
-/** The JDK's HTTP clients of this process, and waits for their responses. They follow no redirect and repeat no change. */
+/**
+ * The JDK's HTTP clients of this process, and waits for their responses. They follow no redirect and repeat no change.
+ */
 public final class Http {
 
     private static final Duration CONNECT = Duration.ofSeconds(5);

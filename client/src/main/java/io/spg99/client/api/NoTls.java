@@ -12,8 +12,8 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * A TLS context without protocols, for a client of an {@code http:} address. The JDK's client would otherwise set up its
- * ciphers and read all of the system's CAs, which makes a short command half as long again.
+ * A TLS context without protocols, for a client of an {@code http:} address. The JDK's client would otherwise set up
+ * its ciphers and read all of the system's CAs, which makes a short command half as long again.
  */
 final class NoTls extends SSLContextSpi {
 

@@ -17,8 +17,8 @@ import io.spg99.settings.Rule.Trait;
 import java.util.List;
 
 /**
- * Finds, before {@code spg99 apply} changes anything, what the server would refuse because of the key, the plan, protection
- * or open connections. A check is left out if the server does not tell what it needs.
+ * Finds, before {@code spg99 apply} changes anything, what the server would refuse because of the key, the plan,
+ * protection or open connections. A check is left out if the server does not tell what it needs.
  */
 final class ApplyPreflight {
 

@@ -29,8 +29,8 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The tenants, databases and grants that the file of {@code spg99 apply} declares. The parser accepts files as people type
- * them: with tabs, a byte order mark, Windows line ends, and lists or maps. It rejects an invalid file, naming the
+ * The tenants, databases and grants that the file of {@code spg99 apply} declares. The parser accepts files as people
+ * type them: with tabs, a byte order mark, Windows line ends, and lists or maps. It rejects an invalid file, naming the
  * line, before anything is changed.
  *
  * @param grants empty if the file leaves the grants alone

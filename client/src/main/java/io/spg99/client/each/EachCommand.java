@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** {@code spg99 each}: its options, and which of them go together. {@link EachRollout} and {@link EachQuery} do the work. */
+/**
+ * {@code spg99 each}: its options, and which of them go together. {@link EachRollout} and {@link EachQuery} do the
+ * work.
+ */
 public final class EachCommand {
 
     /** The API runs 50 SQL requests of one user at a time. */

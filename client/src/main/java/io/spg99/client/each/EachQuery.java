@@ -18,7 +18,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code spg99 each --sql}. Several databases run the query at a time, and print their rows in the selection's order. */
+/**
+ * {@code spg99 each --sql}. Several databases run the query at a time, and print their rows in the selection's order.
+ */
 final class EachQuery {
 
     private final Call call;

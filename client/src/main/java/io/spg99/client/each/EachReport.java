@@ -161,7 +161,9 @@ final class EachReport {
                 .toList();
     }
 
-    /** Errors are alike if they differ only in the database's name, in long numbers, or in the value that they quote. */
+    /**
+     * Errors are alike if they differ only in the database's name, in long numbers, or in the value that they quote.
+     */
     private static String kind(EachResult result) {
         return result.status()
                 + result.details()

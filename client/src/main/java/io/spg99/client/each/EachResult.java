@@ -49,7 +49,9 @@ record EachResult(Selected database, Status status, Json details) {
         return of(database, Status.FAILED).with("error", Cells.message(error));
     }
 
-    /** Returns the failure of the whole command. Its exit code blames the API key if nothing else has failed this time. */
+    /**
+     * Returns the failure of the whole command. Its exit code blames the API key if nothing else has failed this time.
+     */
     static Failure failure(List<EachResult> results, String message) {
         List<EachResult> failed = results.stream()
                 .filter(result -> result.hasFailed() && !result.details.isTrue(EachReport.EARLIER))

@@ -95,7 +95,9 @@ final class EachRows {
         output.raw(output.caller().terminal().isPresent() ? Cells.plainLines(text) : text);
     }
 
-    /** Prints the next row in parts. The row is closed also if its end does not arrive, so that later rows stay apart. */
+    /**
+     * Prints the next row in parts. The row is closed also if its end does not arrive, so that later rows stay apart.
+     */
     void printWide(DatabaseName database, QueryRows result) {
         List<Column> columns = result.columns();
         switch (output.format()) {

@@ -213,7 +213,9 @@ final class EachSelection {
         return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"));
     }
 
-    /** Whether it is a {@link TemporaryBranch}, or the branch of a schema diff or a table restore. None is a customer. */
+    /**
+     * Whether it is a {@link TemporaryBranch}, or the branch of a schema diff or a table restore. None is a customer.
+     */
     private static boolean isTemporary(Json database) {
         return !database.isNull("expires_at")
                 && database.text("name").matches(".*_(rehearsal|export|diff|table)_\\p{XDigit}{8}");

@@ -35,7 +35,8 @@ record EachSessions(Json recent) {
     }
 
     /**
-     * A tool may choose its own {@code application_name}. Then every client that has logged in meanwhile may be the run.
+     * A tool may choose its own {@code application_name}. Then every client that has logged in meanwhile may be the
+     * run.
      *
      * @param application the name that the run was given
      */

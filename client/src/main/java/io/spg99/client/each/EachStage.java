@@ -20,7 +20,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Works on databases in their order, several at a time, and shows the progress. After a stop, running work finishes. */
+/**
+ * Works on databases in their order, several at a time, and shows the progress. After a stop, running work finishes.
+ */
 final class EachStage implements AutoCloseable {
 
     /** One database can be unavailable by itself. After this many, each further one would only wait in vain too. */

@@ -23,9 +23,9 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The file of {@code spg99 each --state}. Its first JSON line has the program, and a salted digest of the whole command,
- * because any argument can be a password. Each run adds a line with the status {@code unknown} before it begins, and one
- * with its outcome afterwards. The last line of a database's ID counts.
+ * The file of {@code spg99 each --state}. Its first JSON line has the program, and a salted digest of the whole
+ * command, because any argument can be a password. Each run adds a line with the status {@code unknown} before it
+ * begins, and one with its outcome afterwards. The last line of a database's ID counts.
  */
 final class EachState implements Closeable {
 
@@ -42,7 +42,9 @@ final class EachState implements Closeable {
     /** The last line of each database when the file was opened, by ID. */
     private final Map<String, String> earlier = new HashMap<>();
 
-    /** What must be written before the next line. The first line waits, so a command that has run nothing may change. */
+    /**
+     * What must be written before the next line. The first line waits, so a command that has run nothing may change.
+     */
     private String prefix;
 
     /** Where the next line begins. A crash can leave a part of a line behind that. */

@@ -28,7 +28,9 @@ interface EachTask {
     /** Runs wait for each other until it is known that the task uses the database that it is given. */
     boolean mayStartBeside(Set<Selected> running, boolean rehearses);
 
-    /** Takes note of what the state file says about a database, and corrects that by the listing, as after a restore. */
+    /**
+     * Takes note of what the state file says about a database, and corrects that by the listing, as after a restore.
+     */
     EachResult reconcile(EachResult recorded);
 
     /** Tries the change on a branch. The name and the fields are those of the original. */

@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files with the certificate authorities that the programs of {@code spg99 each} get. It makes them on first use. */
+/**
+ * The files with the certificate authorities that the programs of {@code spg99 each} get. It makes them on first use.
+ */
 final class EachTrust implements AutoCloseable {
 
     static final String NODE_VARIABLE = "NODE_EXTRA_CA_CERTS";

@@ -19,8 +19,8 @@ final class ErrorLines {
     private static final Pattern OF_POSTGRES = Pattern.compile("\\b(?:ERROR|FATAL|PANIC): +\\S.*");
 
     /**
-     * How psql, Ruby, Perl, PHP, PgJDBC, psycopg, asyncpg, lib/pq and pgx print an error of the server. A row of a table
-     * and a notice can quote one, so a line with a bar or a notice's level does not count.
+     * How psql, Ruby, Perl, PHP, PgJDBC, psycopg, asyncpg, lib/pq and pgx print an error of the server. A row of a
+     * table and a notice can quote one, so a line with a bar or a notice's level does not count.
      */
     private static final Pattern OF_DRIVER = Pattern.compile("^(?!.*\\b(?:NOTICE|WARNING|INFO|LOG|DEBUG):  )(?:"
             + "(?:psql:.*?: )?(?:ERROR|FATAL|PANIC):  "

@@ -20,7 +20,10 @@ public final class PointSchedules {
 
     private PointSchedules() {}
 
-    /** Names the points that a change deletes, and asks on a terminal. A script is not asked, so that it goes on working. */
+    /**
+     * Names the points that a change deletes, and asks on a terminal. A script is not asked, so that it goes on
+     * working.
+     */
     public static void askBeforeShortening(Call call, DatabaseName name, Json settings) {
         loss(call.api(), name, settings).ifPresent(loss -> {
             if (call.caller().terminal().isPresent() && !call.has("--yes")) {
@@ -57,7 +60,10 @@ public final class PointSchedules {
                         .formatted(after, Plural.of(lost.size(), "restore point"), name, String.join(", ", lost)));
     }
 
-    /** Returns a point for a table. It has a text for its periods, and lacks the fields of a schedule if it stands for none. */
+    /**
+     * Returns a point for a table. It has a text for its periods, and lacks the fields of a schedule if it stands for
+     * none.
+     */
     public static Json inWords(Json point) {
         Json shown = Json.object();
         point.fields().forEach((field, value) -> {

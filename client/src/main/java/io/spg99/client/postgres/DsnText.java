@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a connection string in either of libpq's forms, or in that of .NET. An error never repeats the text, which has a password. */
+/**
+ * Reads a connection string in either of libpq's forms, or in that of .NET. An error never repeats the text, which has
+ * a password.
+ */
 final class DsnText {
 
     private static final Pattern SCHEME = Pattern.compile("(?:jdbc:)?postgres(?:ql)?(?:\\+\\w+)?://");

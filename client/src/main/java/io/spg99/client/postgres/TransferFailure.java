@@ -4,7 +4,9 @@ import java.sql.SQLException;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
-/** Ends an import, an export or {@code spg99 each} with a message for the user. The message never contains a password. */
+/**
+ * Ends an import, an export or {@code spg99 each} with a message for the user. The message never contains a password.
+ */
 public final class TransferFailure extends RuntimeException {
 
     public TransferFailure(String message) {

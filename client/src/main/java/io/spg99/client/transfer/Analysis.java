@@ -12,7 +12,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Runs ANALYZE on the tables of an imported database, and reads their row counts and checksums, over several connections. */
+/**
+ * Runs ANALYZE on the tables of an imported database, and reads their row counts and checksums, over several
+ * connections.
+ */
 public final class Analysis {
 
     private interface Task {

@@ -25,7 +25,9 @@ public enum Checksum {
     /** These types order their parts by bytes, so another encoding changes their text but not its length. */
     private static final Set<String> ORDERED_BY_BYTES = Set.of("jsonb", "_jsonb", "hstore", "tsvector");
 
-    /** A role can give its own type such a name, and a cast to text. Only a superuser can create a type of category U. */
+    /**
+     * A role can give its own type such a name, and a cast to text. Only a superuser can create a type of category U.
+     */
     private static final String COLUMNS = """
             SELECT attname, CASE WHEN t.oid < 16384 OR typcategory = 'U' THEN typname ELSE '' END
             FROM pg_attribute JOIN pg_type t ON t.oid = atttypid

@@ -41,7 +41,9 @@ public interface ImportPlatform {
     /** Returns the owner's login at the Gateway. */
     Endpoint endpoint();
 
-    /** Turns on the database's scheduled jobs, which are off during an import. It reports a failure, and throws none. */
+    /**
+     * Turns on the database's scheduled jobs, which are off during an import. It reports a failure, and throws none.
+     */
     void turnOnJobs(Progress progress);
 
     /**

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Tells which schedules the platform's pg_cron accepts. The check of an import has no database to ask, so this repeats the
- * rules of schedules.sql. {@code ImportedSchedulesTest} compares the two.
+ * Tells which schedules the platform's pg_cron accepts. The check of an import has no database to ask, so this repeats
+ * the rules of schedules.sql. {@code ImportedSchedulesTest} compares the two.
  */
 final class JobSchedules {
 

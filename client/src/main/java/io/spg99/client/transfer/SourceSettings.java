@@ -136,8 +136,8 @@ public record SourceSettings(List<Setting> settings) {
     }
 
     /**
-     * Adds the settings that let the new owner stand for the source's: those of that role if it is not mapped, and a path
-     * that names the schema which "$user" has found for it.
+     * Adds the settings that let the new owner stand for the source's: those of that role if it is not mapped, and a
+     * path that names the schema which "$user" has found for it.
      */
     public SourceSettings withOwners(Connection source, Roles roles) throws SQLException {
         String owner = SmallQueries.text(source, Ownership.OWNER);

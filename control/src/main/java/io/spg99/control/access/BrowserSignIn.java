@@ -31,8 +31,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
- * The steps by which a person signs in to the Console. A cookie carries what one step leaves for the next, so any control
- * node can serve each of them. The caller has checked that a request comes from the Console's own page.
+ * The steps by which a person signs in to the Console. A cookie carries what one step leaves for the next, so any
+ * control node can serve each of them. The caller has checked that a request comes from the Console's own page.
  */
 public final class BrowserSignIn {
 

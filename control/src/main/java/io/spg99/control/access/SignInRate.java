@@ -27,7 +27,9 @@ final class SignInRate {
     /** One machine usually has a whole /64 of IPv6. */
     private static final int PREFIX_BYTES = 8;
 
-    /** A proxy that does not end TLS passes on any address that a client invents, so its clients together have a limit. */
+    /**
+     * A proxy that does not end TLS passes on any address that a client invents, so its clients together have a limit.
+     */
     private static final int CLIENTS_PER_PROXY = 10;
 
     private final int perMinute;

@@ -46,7 +46,8 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  * the request, and the static methods do nothing for a request that is not recorded.
  *
  * <p>People paste secrets into the wrong places. So a name is recorded only if the catalog has it, or if the request
- * was valid enough to give that name to something. No message of an error is recorded, because it may quote the request.
+ * was valid enough to give that name to something. No message of an error is recorded, because it may quote the
+ * request.
  */
 public final class AuditedRequest implements AuditTrail {
 

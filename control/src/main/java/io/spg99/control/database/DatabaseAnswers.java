@@ -59,7 +59,9 @@ public record DatabaseAnswers(
         return AppliedChange.of(rows, reply);
     }
 
-    /** The answer about a branch has its DSN, also if it existed already, because the first answer may have been lost. */
+    /**
+     * The answer about a branch has its DSN, also if it existed already, because the first answer may have been lost.
+     */
     public CompletionStage<HttpResponse> created(ApiKey key, NewDatabase wanted, NewDatabase.Created created) {
         StatusCode status = created.isNew() ? StatusCodes.CREATED : StatusCodes.OK;
         return wanted.contents() instanceof NewDatabase.Empty

@@ -12,7 +12,10 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 /** A branch can fail after its request was answered, and is then deleted. This tells a client that polls it why. */
 public record FailedBranches(PathTargets targets, EventRows events) {
 
-    /** Adds the reason to a 404 for such a branch. A branch key must use the id, which it knows only of its own branches. */
+    /**
+     * Adds the reason to a 404 for such a branch. A branch key must use the id, which it knows only of its own
+     * branches.
+     */
     CompletionStage<HttpResponse> explain(ApiRequest request, CompletionStage<HttpResponse> answer) {
         return answer.exceptionallyCompose(failure -> {
             if (!(Refused.cause(failure) instanceof Refused error && error.kind() == Refused.Kind.NOT_FOUND)) {

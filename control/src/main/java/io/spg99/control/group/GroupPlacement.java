@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Chooses the Safekeeper group of a new timeline. A stage fails with a {@link CatalogConflict} that tells users why. */
+/**
+ * Chooses the Safekeeper group of a new timeline. A stage fails with a {@link CatalogConflict} that tells users why.
+ */
 public final class GroupPlacement {
 
     /** A full disk counts most, and then a missing Safekeeper, however much room the group has. */

@@ -33,7 +33,9 @@ public final class Scrubber {
 
     private static final Duration TICK = IntegrityRows.CLAIM.dividedBy(4);
     private static final int REQUESTS_AT_ONCE = 4;
-    /** The report of a damaged database is renewed sooner, because the repair of its parent may have ended the damage. */
+    /**
+     * The report of a damaged database is renewed sooner, because the repair of its parent may have ended the damage.
+     */
     private static final Duration AFTER_DAMAGE = Duration.ofDays(1);
 
     private static final Duration AFTER_FAILURE = Duration.ofHours(1);

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Prints the credentials of one database: a branch's own, and otherwise the tenant's. A key that sees no stored password
- * gets a temporary login in their place.
+ * Prints the credentials of one database: a branch's own, and otherwise the tenant's. A key that sees no stored
+ * password gets a temporary login in their place.
  *
  * @param ca returns the certificates of the CAs that the platform trusts now
  */

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Finds the stored grants that name no owner. An earlier release or other settings have accepted them. They stay, so that
- * an administrator can mend them, but they admit nobody.
+ * Finds the stored grants that name no owner. An earlier release or other settings have accepted them. They stay, so
+ * that an administrator can mend them, but they admit nobody.
  */
 public record WideGrants(List<ProviderSettings> providers) {
 

@@ -27,7 +27,9 @@ public record AppliedChange(
     /** A long operation that goes on after the answer. */
     public record Begun(String id, List<Loss> losses) {}
 
-    /** Writes what an actor has accepted to the catalog, so that the caller's next request sees it. Fails for a refusal. */
+    /**
+     * Writes what an actor has accepted to the catalog, so that the caller's next request sees it. Fails for a refusal.
+     */
     public static CompletionStage<AppliedChange> of(DatabaseRows databases, DatabaseReply reply) {
         return switch (reply) {
             case DatabaseReply.Accepted accepted ->

@@ -192,7 +192,9 @@ final class CreateBySql {
                         .filter(role -> !role.equals(own.spec().roleName())));
     }
 
-    /** The database allows what any of the tenant's databases allows, so the client gains nothing that it did not have. */
+    /**
+     * The database allows what any of the tenant's databases allows, so the client gains nothing that it did not have.
+     */
     private Wanted ofLogin(SiblingRows.Widest widest, NewDatabase request) {
         boolean isTemplate = request.target().database().equals(DatabaseNames.DEFAULT_TEMPLATE);
         // Several clients may log in at once, and each of them completes the same creation.

@@ -16,7 +16,10 @@ record OwnerStatements(OwnerSessions sessions, AllowedAddressRows addresses) {
     /** A statement in another database waits for a wake and for locks, each of which has a shorter limit. */
     private static final int STATEMENT_LIMIT_MINUTES = 3;
 
-    /** {@link SessionRules} has checked the addresses. The Gateway checks them too, so the session claims an allowed one. */
+    /**
+     * {@link SessionRules} has checked the addresses. The Gateway checks them too, so the session claims an allowed
+     * one.
+     */
     <T> CompletionStage<T> run(Tenant tenant, DatabaseSpec database, OwnerSessions.Work<T> work) {
         return addresses.of(database.databaseId()).thenCompose(allowed -> {
             Optional<InetAddress> client = allowed.stream()

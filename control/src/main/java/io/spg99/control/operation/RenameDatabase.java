@@ -40,7 +40,9 @@ record RenameDatabase(
 
     private static final Delay ASK_AGAIN = Delay.ofMillis(100);
 
-    /** Completes when the new name works at every Gateway and the old one is free. It stops the writer and the replicas. */
+    /**
+     * Completes when the new name works at every Gateway and the old one is free. It stops the writer and the replicas.
+     */
     CompletionStage<Done> rename(Caller caller, DatabaseTarget target, String to) {
         CallerRights.require(caller, DatabaseUse.RENAME);
         DatabaseNames.requireValid(to);

@@ -251,7 +251,10 @@ public final class RoleSharing {
 
     // ---- statements that run in another database ----
 
-    /** Runs the statement there, as the caller's role. The database first gets that role and the grantees, if it lacks them. */
+    /**
+     * Runs the statement there, as the caller's role. The database first gets that role and the grantees, if it lacks
+     * them.
+     */
     CompletionStage<?> run(Caller caller, FoundDatabase found, ChangeRequest.Statement statement) {
         if (!(caller instanceof Caller.Session session)) {
             throw new IllegalArgumentException("only a session has statements");
@@ -325,7 +328,9 @@ public final class RoleSharing {
         return Refused.unavailable("the session's role has just been changed: try again");
     }
 
-    /** Returns those of the grantees and the caller that the database lacks. The caller may be only its owner's member. */
+    /**
+     * Returns those of the grantees and the caller that the database lacks. The caller may be only its owner's member.
+     */
     private CompletionStage<List<String>> missing(
             Caller.Session session, FoundDatabase found, ChangeRequest.Statement statement) {
         if (session.isTenant()) {

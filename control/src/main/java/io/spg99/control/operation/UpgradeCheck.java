@@ -32,7 +32,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Collects the facts about one upgrade from the nodes, the catalog and the database, which it wakes. It changes nothing. */
+/**
+ * Collects the facts about one upgrade from the nodes, the catalog and the database, which it wakes. It changes
+ * nothing.
+ */
 record UpgradeCheck(
         OfferedVersions versions,
         ImportRows imports,

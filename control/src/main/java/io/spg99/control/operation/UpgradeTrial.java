@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Completes a check that has found no obstacle with a trial on a hidden branch. A trial that takes longer than the request
- * goes on, and the caller asks again with its ID.
+ * Completes a check that has found no obstacle with a trial on a hidden branch. A trial that takes longer than the
+ * request goes on, and the caller asks again with its ID.
  */
 record UpgradeTrial(BranchSources sources, Histories histories, Secrets secrets, Duration requestTimeout) {
 

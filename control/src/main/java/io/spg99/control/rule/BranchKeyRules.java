@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * What a branch key may do in the operations that admit it, and what may be copied into its branches. Other keys pass the
- * checks, except for {@link #forReset}.
+ * What a branch key may do in the operations that admit it, and what may be copied into its branches. Other keys pass
+ * the checks, except for {@link #forReset}.
  */
 public record BranchKeyRules(KeyBranches keyBranches, AllowedAddressRows addresses) {
 

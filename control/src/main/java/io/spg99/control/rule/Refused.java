@@ -177,7 +177,10 @@ public final class Refused extends RuntimeException {
         return of(Kind.UNAVAILABLE, message);
     }
 
-    /** Lists those of these routes, parameters and fields that the message names, so that a client can use its own words. */
+    /**
+     * Lists those of these routes, parameters and fields that the message names, so that a client can use its own
+     * words.
+     */
     public Refused mentioning(String... names) {
         return new Refused(
                 kind, String.valueOf(getMessage()), withMentions(details, String.valueOf(getMessage()), names), words);

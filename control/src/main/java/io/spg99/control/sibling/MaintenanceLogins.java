@@ -57,7 +57,9 @@ public record MaintenanceLogins(TenantDirectory catalog, SiblingService service)
                         .map(message -> error(database, message)));
     }
 
-    /** Test runners log in to {@code postgres} as the application's role. If it gets no access, the catalog says why. */
+    /**
+     * Test runners log in to {@code postgres} as the application's role. If it gets no access, the catalog says why.
+     */
     @Override
     public CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
         if (!database.equals(MaintenanceDatabases.POSTGRES)) {

@@ -185,7 +185,9 @@ public final class SiblingStatements {
                         shared.get().isEmpty() ? answer : RoleRequests.notice(shared.get(), request.database()));
     }
 
-    /** PostgreSQL reports a taken name first. A session that may not see the other databases learns none of their names. */
+    /**
+     * PostgreSQL reports a taken name first. A session that may not see the other databases learns none of their names.
+     */
     private CompletionStage<SiblingAnswer> refuseOwnRename(Caller.Session caller, String to) {
         boolean seesOthers = enabled && SessionRules.whyAlone(caller.database()).isEmpty();
         return siblings.named(caller.tenant().id(), to).thenCompose(holder -> {

@@ -46,7 +46,10 @@ public record ControlApi(
         Optional<KeyRotation> rotation,
         Optional<UnknownTimelines> unknownTimelines) {
 
-    /** Serves the API until the port is closed. Fails with a {@link BindException} that names the address if that is not free. */
+    /**
+     * Serves the API until the port is closed. Fails with a {@link BindException} that names the address if that is not
+     * free.
+     */
     public CompletionStage<ApiPort> start(ActorSystem<?> system, ApiSettings settings) {
         return ApiPort.open(system, settings, new ApiWiring(system, settings, this).start());
     }

@@ -118,9 +118,10 @@ public interface TenantDirectory {
      * @param pgUser    name of the role in PostgreSQL
      * @param verifier  in PostgreSQL's form, {@code SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>}
      * @param databases by name
-     * @param owner     the role that owns the databases; it differs from {@code pgUser} for a role that the tenant has created
-     * @param temporary present if the user is a temporary login. {@code pgUser} is then the role that it uses, and {@code
-     *     databases} has its only database, whichever the client has named.
+     * @param owner     the role that owns the databases; it differs from {@code pgUser} for a role that the tenant has
+     *     created
+     * @param temporary present if the user is a temporary login. {@code pgUser} is then the role that it uses, and
+     *     {@code databases} has its only database, whichever the client has named.
      */
     record Tenant(
             String pgUser,

@@ -28,8 +28,8 @@ import java.util.concurrent.locks.LockSupport;
 public final class Browser implements AutoCloseable {
 
     /**
-     * The name of a JUnit resource lock. Chromium fails its running requests whenever a link or an address of the machine
-     * changes, so a test that changes one must not run beside a browser.
+     * The name of a JUnit resource lock. Chromium fails its running requests whenever a link or an address of the
+     * machine changes, so a test that changes one must not run beside a browser.
      */
     public static final String HOST_NETWORK = "host-network";
 

@@ -10,9 +10,9 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * Chooses ports for child processes. Such a port is unbound for seconds while its process starts or restarts, so nothing
- * else may choose it. The ports lie above those of the platform's PostgreSQL servers and of outgoing connections, and
- * each JVM has a block of its own.
+ * Chooses ports for child processes. Such a port is unbound for seconds while its process starts or restarts, so
+ * nothing else may choose it. The ports lie above those of the platform's PostgreSQL servers and of outgoing
+ * connections, and each JVM has a block of its own.
  */
 public final class ReservedPorts {
 
@@ -21,7 +21,9 @@ public final class ReservedPorts {
 
     private static Optional<Block> block = Optional.empty();
 
-    /** @param lock a UDP socket on the first port, which tells other JVMs that the block is taken until this one ends */
+    /**
+     * @param lock a UDP socket on the first port, which tells other JVMs that the block is taken until this one ends
+     */
     record Block(PortRange ports, DatagramSocket lock) {}
 
     private ReservedPorts() {}

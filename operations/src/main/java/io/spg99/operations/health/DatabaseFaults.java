@@ -25,7 +25,10 @@ public record DatabaseFaults(String node, String systemId, DatabaseProblems prob
 
     private static final String RESTART = "run 'spg99 db restart'";
 
-    /** @param lacksSafekeeper whether a Safekeeper is unreachable, which has a fault of its own and concerns all databases */
+    /**
+     * @param lacksSafekeeper whether a Safekeeper is unreachable, which has a fault of its own and concerns all
+     *     databases
+     */
     public List<Fault> find(boolean lacksSafekeeper) {
         List<Fault> faults = new ArrayList<>();
         for (Cause cause : Cause.values()) {

@@ -127,7 +127,10 @@ final class Diagnosis {
                         "remove that cause, or run 'spg99 nodes undrain %s'".formatted(node.name())));
     }
 
-    /** Returns a fault for each of these builds on each node that lacks it. A drained node needs builds only for its Pageserver. */
+    /**
+     * Returns a fault for each of these builds on each node that lacks it. A drained node needs builds only for its
+     * Pageserver.
+     */
     List<Fault> missingBuilds(Set<String> used) {
         Set<String> drained = view.nodes().stream()
                 .filter(node -> node.drained() && !node.roles().contains("pageserver"))

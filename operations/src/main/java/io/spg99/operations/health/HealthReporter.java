@@ -28,8 +28,8 @@ public final class HealthReporter {
     public record Examined(NodeReport report) implements Message {}
 
     /**
-     * Asks for facts that a periodic report cannot carry, because they must be fresh, or because they would not fit into
-     * one message with it.
+     * Asks for facts that a periodic report cannot carry, because they must be fresh, or because they would not fit
+     * into one message with it.
      */
     public non-sealed interface Question extends Message {
 

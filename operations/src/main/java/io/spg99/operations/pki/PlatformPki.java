@@ -247,9 +247,9 @@ public final class PlatformPki implements Identities {
     }
 
     /**
-     * Like {@link #issue}, but the certificate begins when the one that it replaces did. A node could not connect to ask
-     * for another if a clock that was ahead had set the beginning. The certificate for clients is an exception, because
-     * some of them refuse a long validity.
+     * Like {@link #issue}, but the certificate begins when the one that it replaces did. A node could not connect to
+     * ask for another if a clock that was ahead had set the beginning. The certificate for clients is an exception,
+     * because some of them refuse a long validity.
      */
     public String renew(String name, List<String> hosts, PublicKey key, Instant validSince) throws IOException {
         Subject subject = name.equals(GATEWAY_SERVER) ? Subject.gatewayServer(hosts) : Subject.internal(name);
@@ -317,8 +317,8 @@ public final class PlatformPki implements Identities {
     }
 
     /**
-     * An internal certificate ends no earlier than the one that it replaces. A clock that is behind could otherwise date
-     * it before an earlier removal of the node's name, which would revoke it.
+     * An internal certificate ends no earlier than the one that it replaces. A clock that is behind could otherwise
+     * date it before an earlier removal of the node's name, which would revoke it.
      */
     private Instant nextEnd(String name) throws IOException, GeneralSecurityException {
         Instant usual = inDays(clock, CERTIFICATE_DAYS);

@@ -59,7 +59,9 @@ public record BackupCopy(
         /** Opens the target without writing to it. */
         PlatformSite.Bucket read() throws IOException;
 
-        /** @param usedBySource the fingerprints of the source's keys; a key that they retire must not encrypt the copy */
+        /**
+         * @param usedBySource the fingerprints of the source's keys; a key that they retire must not encrypt the copy
+         */
         PlatformSite.Bucket write(List<String> usedBySource) throws IOException;
     }
 

@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What {@code spg99 recover --check} does, for one pass of {@code spg99 backup copy}. It needs no saved keys, and reads no
- * layers, because the pass has verified those. Methods block, and one thread at a time may call them.
+ * What {@code spg99 recover --check} does, for one pass of {@code spg99 backup copy}. It needs no saved keys, and reads
+ * no layers, because the pass has verified those. Methods block, and one thread at a time may call them.
  */
 final class CopyCheck implements CopyPass.Check, AutoCloseable {
 

@@ -364,7 +364,9 @@ public final class PlatformRecovery {
         }
     }
 
-    /** The bucket can end in the middle of a rotation: the catalog names the new key, but some rows need the old one. */
+    /**
+     * The bucket can end in the middle of a rotation: the catalog names the new key, but some rows need the old one.
+     */
     private void checkSecrets(long unreadable) {
         if (unreadable == 0) {
             return;

@@ -145,7 +145,9 @@ record RecoveryKeys(PlatformSite site, Optional<BucketKeys> keys) {
         }
     }
 
-    /** Notes the saved keys for health. A platform that is recovered in a copy has no use for those of its lost bucket. */
+    /**
+     * Notes the saved keys for health. A platform that is recovered in a copy has no use for those of its lost bucket.
+     */
     void noteSaved(PlatformKeys saved) throws IOException {
         List<String> own = keys.map(BucketKeys::fingerprints).orElse(List.of());
         boolean hasKeysOfBucket =

@@ -9,7 +9,8 @@ import java.net.NetworkInterface;
  * Where the Gateway and the API of {@code dev} listen.
  *
  * @param bind the address of their ports
- * @param host the address in URLs. For all addresses it is the loopback address, which also reaches the published port of a container.
+ * @param host the address in URLs. For all addresses it is the loopback address, which also reaches the published port
+ *     of a container.
  */
 record DevAddress(String bind, String host, boolean isLoopback) {
 

@@ -73,7 +73,8 @@ public record FirstDatabase(String name, Optional<Credentials> login, Optional<P
     }
 
     /**
-     * Runs the program of {@link #init}, with the login in the variables of libpq, and the API in those of {@code spg99}.
+     * Runs the program of {@link #init}, with the login in the variables of libpq, and the API in those of {@code
+     * spg99}.
      *
      * @throws UserError if the program fails
      */

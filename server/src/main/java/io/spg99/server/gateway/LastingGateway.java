@@ -27,7 +27,10 @@ public final class LastingGateway {
 
     private volatile boolean hidden;
 
-    /** Makes the Gateway start on a free port of the loopback address, where no client expects it, until {@link #publish}. */
+    /**
+     * Makes the Gateway start on a free port of the loopback address, where no client expects it, until {@link
+     * #publish}.
+     */
     public void hide() {
         hidden = true;
     }

@@ -212,8 +212,9 @@ public final class NodeHealth implements Health {
     }
 
     /**
-     * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up or cannot write, or while the node cannot
-     * run databases or examine itself. None of these keeps its API from working. It stays ready for a while without the catalog.
+     * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up or cannot write, or while
+     * the node cannot run databases or examine itself. None of these keeps its API from working. It stays ready for a
+     * while without the catalog.
      */
     public SortedMap<String, RoleHealth> readiness() {
         SortedMap<String, RoleHealth> roles = roles(catalogTrusted.left().isPositive());

@@ -61,7 +61,9 @@ public record KubernetesApi(URI server, Path account, String namespace) {
         }
     }
 
-    /** Returns the public keys of the ServiceAccounts' tokens as a JSON Web Key Set. Every ServiceAccount may read them. */
+    /**
+     * Returns the public keys of the ServiceAccounts' tokens as a JSON Web Key Set. Every ServiceAccount may read them.
+     */
     public JsonNode signingKeys() throws IOException {
         return send(HttpRequest.newBuilder(server.resolve(KEYS)));
     }

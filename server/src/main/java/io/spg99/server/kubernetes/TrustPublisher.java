@@ -42,7 +42,8 @@ public final class TrustPublisher {
     /**
      * Blocks. It makes no request while nothing has changed.
      *
-     * @param hasCatalog false while this node's files may be outdated, or of another platform. It then fills only an empty ConfigMap.
+     * @param hasCatalog false while this node's files may be outdated, or of another platform. It then fills only an
+     *     empty ConfigMap.
      */
     public void publish(boolean hasCatalog) {
         try {

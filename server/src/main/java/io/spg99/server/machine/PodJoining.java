@@ -29,7 +29,9 @@ public record PodJoining(NodeFile file, Path files, Consumer<String> say) {
 
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    /** Returns when the node can start. It waits instead of failing, because Kubernetes delays a restart for minutes. */
+    /**
+     * Returns when the node can start. It waits instead of failing, because Kubernetes delays a restart for minutes.
+     */
     public void run() throws IOException, InterruptedException {
         String said = "";
         for (Optional<String> obstacle = attempt(); obstacle.isPresent(); obstacle = attempt()) {

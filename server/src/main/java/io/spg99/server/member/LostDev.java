@@ -124,8 +124,9 @@ public final class LostDev extends AbstractBehavior<LostDev.Message> {
     }
 
     /**
-     * A node counts as unreachable until the members that reported it are downed, even if they have ended. Downing waits
-     * for a stable membership, so guests that left and joined again because of such a report would prevent it for ever.
+     * A node counts as unreachable until the members that reported it are downed, even if they have ended. Downing
+     * waits for a stable membership, so guests that left and joined again because of such a report would prevent it for
+     * ever.
      */
     private boolean hearsComputeNode() {
         var cluster = org.apache.pekko.cluster.Cluster.get(getContext().getSystem());

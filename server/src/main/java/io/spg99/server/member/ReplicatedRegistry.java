@@ -42,7 +42,9 @@ public final class ReplicatedRegistry<R> {
     /** Reads the records. This message never leaves the node. */
     public record Read<R>(ActorRef<R> replyTo) implements Message<R> {}
 
-    /** One part of a peer's copy. Each subject has its own record for it, because Jackson must know the records' class. */
+    /**
+     * One part of a peer's copy. Each subject has its own record for it, because Jackson must know the records' class.
+     */
     public non-sealed interface Copy<R> extends Message<R> {
 
         R records();

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the records of a {@link ReplicatedRegistry}, and keeps their file up to date. One write runs at a time, so that
- * an older copy never replaces a newer one. This object outlives a restart of the actor, which therefore loses neither a
- * change nor the end of a write. Any thread may call it, and no call waits for the disk.
+ * an older copy never replaces a newer one. This object outlives a restart of the actor, which therefore loses neither
+ * a change nor the end of a write. Any thread may call it, and no call waits for the disk.
  */
 public final class StoredCopy<R> {
 

@@ -13,7 +13,7 @@ import java.util.Set;
  * the node waits while                                               but not
  * another Safekeeper of its group is away or has not caught up
  * another node is stopping, or does not answer
- * another node has left or joined, and is not ready                  for longer than RETURN_LIMIT, or for a drained node
+ * another node has left or joined, and is not ready                  longer than RETURN_LIMIT, or for a drained node
  * another node that was told to stop earlier is waiting              if that one waits for a Safekeeper
  * </pre>
  *

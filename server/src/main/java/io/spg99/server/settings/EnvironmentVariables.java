@@ -27,7 +27,10 @@ public final class EnvironmentVariables {
 
     private static final String BUCKET_KEY_FILE = "SPG99_BUCKET_KEY_FILE";
 
-    /** These variables belong to no setting. {@code EnvironmentVariablesTest} finds a name of the project that is missing here. */
+    /**
+     * These variables belong to no setting. {@code EnvironmentVariablesTest} finds a name of the project that is
+     * missing here.
+     */
     private static final Set<String> OF_PROGRAMS = Set.of(
             // The launcher and the server program.
             "SPG99_CACHE",

@@ -15,7 +15,8 @@ import java.util.Set;
  * @param seeds    the {@code host:port} of members to join; without any, this member forms a cluster
  * @param tls      its certificate; if it is empty, nothing is encrypted and all members are on one machine
  * @param settings the user's settings, as {@link SettingsFile} has read them
- * @param recovery how often the platform was recovered from its bucket; only members with the same number form a cluster
+ * @param recovery how often the platform was recovered from its bucket; only members with the same number form a
+ *     cluster
  */
 public record MemberSettings(
         Set<NodeRole> roles,

@@ -31,7 +31,9 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The file of {@code --config}: settings that replace defaults. All of them are listed in docs/reference/settings.md. */
+/**
+ * The file of {@code --config}: settings that replace defaults. All of them are listed in docs/reference/settings.md.
+ */
 public final class SettingsFile {
 
     /** The directory of an installed PostgreSQL; empty for the bundled one. */

@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps timelines away from a Pageserver that lacks a {@link StoredFormat}, once a feature of that format has been used. A
- * node with only storage roles never reads the catalog, so it cannot refuse to start. Such a Pageserver may ignore pins
- * or the holds of readers, but it deletes only in timelines for which it got an {@code Advance}. Thread-safe, and never
- * blocks.
+ * Keeps timelines away from a Pageserver that lacks a {@link StoredFormat}, once a feature of that format has been
+ * used. A node with only storage roles never reads the catalog, so it cannot refuse to start. Such a Pageserver may
+ * ignore pins or the holds of readers, but it deletes only in timelines for which it got an {@code Advance}.
+ * Thread-safe, and never blocks.
  *
  * <p>The catalog records a format before its first use. It is read once for each older Pageserver, when that one's node
  * is up. All members know the node by then, so none begins to use the format until the node has left, and the answer

@@ -95,8 +95,8 @@ final class StoreReports {
     }
 
     /**
-     * A restarted Safekeeper lacks the databases that were created without it, and learns that only from its first scan.
-     * That is no problem for health, but an operator must not replace another Safekeeper yet.
+     * A restarted Safekeeper lacks the databases that were created without it, and learns that only from its first
+     * scan. That is no problem for health, but an operator must not replace another Safekeeper yet.
      */
     static String notice(StoreReport report) {
         return report.news().isEmpty() && report.lacking() < 0

@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  * tells all other nodes.
  *
  * <p>Each check that finds no recovery renews the node's {@link CommitFence}. So a node that was frozen acknowledges
- * nothing until it has checked again. Commits must go on while the bucket is away, so a check also counts if its request
- * fails, or has no answer after half of the interval. A node without the bucket waits that long for the other nodes.
+ * nothing until it has checked again. Commits must go on while the bucket is away, so a check also counts if its
+ * request fails, or has no answer after half of the interval. A node without the bucket waits that long for the other
+ * nodes.
  */
 public final class RecoveryWatch {
 

@@ -96,7 +96,9 @@ public final class SystemDatabase {
 
     private record Promised(Base base, int generation) implements Message {}
 
-    /** Triggers a probe, also while nobody writes, so that a hang is over before a wake or a takeover needs the journal. */
+    /**
+     * Triggers a probe, also while nobody writes, so that a hang is over before a wake or a takeover needs the journal.
+     */
     private enum Look implements Message {
         INSTANCE
     }

@@ -258,7 +258,9 @@ public final class SystemTimeline implements RecoveryRecords {
         }
     }
 
-    /** Each recovery has its own list, because a later one may bring back a database that was deleted just before it. */
+    /**
+     * Each recovery has its own list, because a later one may bring back a database that was deleted just before it.
+     */
     private String deferred(int number) {
         return "system/%s/deferred/%09d/".formatted(id, number);
     }

@@ -10,7 +10,8 @@ import java.time.Instant;
 import java.util.function.Supplier;
 
 /**
- * Deletes timelines from the bucket. Around a recovery two platforms can use the same timelines, so there are two rules:
+ * Deletes timelines from the bucket. Around a recovery two platforms can use the same timelines, so there are two
+ * rules:
  *
  * <ul>
  *   <li>The old platform deletes none, because the new one recovers each database from its timeline only later.

@@ -55,7 +55,9 @@ final class StandbySim {
         }
     }
 
-    /** Ends the stream. Returns what it has replayed, unless it is gone or has followed another writer than the last. */
+    /**
+     * Ends the stream. Returns what it has replayed, unless it is gone or has followed another writer than the last.
+     */
     Optional<ReplaySim> takeOver(QuorumReply.Prepared start) {
         if (!isAlive()) {
             return Optional.empty();

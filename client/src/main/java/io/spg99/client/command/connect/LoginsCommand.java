@@ -65,7 +65,9 @@ public final class LoginsCommand {
         return Instant.parse(login.text("expires_at")).plus(TOLERANCE).isBefore(wanted);
     }
 
-    /** The server adds a duration to its own clock. Any other text is a time in this machine's zone, or is refused here. */
+    /**
+     * The server adds a duration to its own clock. Any other text is a time in this machine's zone, or is refused here.
+     */
     private static String lifetime(String text) {
         String time = TimeOptions.future(EXPIRES, text);
         return Durations.parse(text).isPresent() ? text : time;

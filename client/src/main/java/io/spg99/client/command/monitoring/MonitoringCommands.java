@@ -259,7 +259,9 @@ public final class MonitoringCommands {
         EventsCommand.follow(call.api(), stream, Duration.ZERO, line -> print(output, line));
     }
 
-    /** Returns the newest lines since a time, oldest first. The API gives them page by page from the newest one back. */
+    /**
+     * Returns the newest lines since a time, oldest first. The API gives them page by page from the newest one back.
+     */
     private static List<Json> lines(Api api, String path, String since, String search, int limit) {
         List<Json> lines = new ArrayList<>();
         List<Json> page;

@@ -94,9 +94,9 @@ public final class Export {
     }
 
     /**
-     * Begins the dump's transaction, in which the jobs name the exported database. Stock pg_cron would otherwise run them
-     * in a database with the temporary branch's name. The agent puts that name back whenever it reads the jobs, which it
-     * does a few times after a wake or a change.
+     * Begins the dump's transaction, in which the jobs name the exported database. Stock pg_cron would otherwise run
+     * them in a database with the temporary branch's name. The agent puts that name back whenever it reads the jobs,
+     * which it does a few times after a wake or a change.
      */
     private static void begin(Connection changes, Connection before, String database) throws SQLException {
         if (SmallQueries.number(changes, "SELECT count(*) FROM pg_extension WHERE extname = ?", SourceJobs.EXTENSION)

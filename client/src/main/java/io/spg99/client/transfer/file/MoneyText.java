@@ -18,8 +18,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Finds columns of the type money whose text is not that of the locale C. A dump does not say under which lc_monetary it
- * was made, and PostgreSQL would read "$ 12,50" as 1,250 dollars.
+ * Finds columns of the type money whose text is not that of the locale C. A dump does not say under which lc_monetary
+ * it was made, and PostgreSQL would read "$ 12,50" as 1,250 dollars.
  */
 final class MoneyText {
 

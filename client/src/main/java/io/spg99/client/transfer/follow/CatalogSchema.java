@@ -7,7 +7,9 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The hashes with which releases up to 1861017e have begun an import. Only the cutover of such an import needs them. */
+/**
+ * The hashes with which releases up to 1861017e have begun an import. Only the cutover of such an import needs them.
+ */
 final class CatalogSchema {
 
     private CatalogSchema() {}

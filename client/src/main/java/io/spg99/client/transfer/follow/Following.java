@@ -58,7 +58,10 @@ public final class Following {
         }
     }
 
-    /** Fails if a cutover would, or if a table cannot be compared. Returns the number of tables. The source may be in use. */
+    /**
+     * Fails if a cutover would, or if a table cannot be compared. Returns the number of tables. The source may be in
+     * use.
+     */
     public long compare() {
         if (!database.status().equals(Optional.of(TransferTarget.FOLLOWING))) {
             throw new TransferFailure(platform.name() + " is not following a source");

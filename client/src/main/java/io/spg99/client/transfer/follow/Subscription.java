@@ -20,7 +20,8 @@ final class Subscription implements AutoCloseable {
 
     /**
      * A worker cannot write to a table whose policies apply to its owner. A trigger that fires for a worker has fired
-     * at the source already, and its changes arrive by replication. Two settings would keep a worker from reading values.
+     * at the source already, and its changes arrive by replication. Two settings would keep a worker from reading
+     * values.
      */
     private static final String SUSPENSIONS = """
             SELECT format('ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY', oid::regclass),

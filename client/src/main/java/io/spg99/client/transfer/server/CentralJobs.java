@@ -31,7 +31,9 @@ public record CentralJobs(List<String> rows, List<ImportFinding> findings) {
 
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
-    /** People create a schema cron for foreign tables that reach the jobs. The extension cannot be created beside it. */
+    /**
+     * People create a schema cron for foreign tables that reach the jobs. The extension cannot be created beside it.
+     */
     private static final String TAKEN_SCHEMAS =
             "SELECT nspname FROM pg_namespace WHERE nspname IN ('cron', 'cron_internal') ORDER BY 1";
 
@@ -66,7 +68,9 @@ public record CentralJobs(List<String> rows, List<ImportFinding> findings) {
         }
     }
 
-    /** Returns empty if the server has not loaded pg_cron. Without pg_read_all_settings, its default is the best guess. */
+    /**
+     * Returns empty if the server has not loaded pg_cron. Without pg_read_all_settings, its default is the best guess.
+     */
     private static Optional<String> home(Connection source) throws SQLException {
         try {
             return Optional.of(SmallQueries.text(source, "SELECT concat(current_setting('cron.database_name', true))"))

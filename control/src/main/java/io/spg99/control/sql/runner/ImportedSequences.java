@@ -15,8 +15,8 @@ final class ImportedSequences {
                 pg_catalog.set_config('csv_import.columns', $2, true)""";
 
     /**
-     * A sequence never moves back, and values outside its range do not count. Neither do older rows, of which one with a
-     * special high ID would use the sequence up. The search path is put back for the triggers that run at the commit.
+     * A sequence never moves back, and values outside its range do not count. Neither do older rows, of which one with
+     * a special high ID would use the sequence up. The search path is put back for the triggers that run at the commit.
      */
     private static final String ADVANCE = """
             /* spg99 */ DO $$

@@ -21,7 +21,8 @@ public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
 
     /**
      * @param isList    whether the answer is a list of results, even of one
-     * @param isScript  whether an error stands in the answer, after the results of the statements before it, instead of being the answer
+     * @param isScript  whether an error stands in the answer, after the results of the statements before it, instead of
+     *     being the answer
      * @param rawText   whether values stay text as PostgreSQL writes it
      * @param arrayMode whether rows are arrays instead of objects
      */

@@ -68,7 +68,7 @@ class LayoutTest {
     void noPackageOfTheProductHasMoreThanFortyFiles() {
         assertEquals(
                 List.of(),
-                moreThan(MOST_FILES, product(), Path::getParent),
+                moreThan(MOST_FILES, product(), file -> file.subpath(0, file.getNameCount() - 1)),
                 "split these by feature, where few members cross the cut");
     }
 

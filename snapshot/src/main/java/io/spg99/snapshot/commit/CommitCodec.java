@@ -39,7 +39,7 @@ public final class CommitCodec {
     private static final int NOTABLE_MAGIC = 0x4E475053;
 
     /** @param upperBound no commit in this list or before it is later */
-    record Notable(Instant upperBound, List<NotableCommit> commits) {}
+    public record Notable(Instant upperBound, List<NotableCommit> commits) {}
 
     private CommitCodec() {}
 

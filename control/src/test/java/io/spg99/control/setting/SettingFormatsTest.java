@@ -25,7 +25,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /** The settings role_pool_mode, sql_managed and locale. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class Format7SettingsTest {
+class SettingFormatsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

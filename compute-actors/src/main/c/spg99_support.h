@@ -102,7 +102,7 @@ tenant_user(void)
     return found != 0 ? found : database_owner();
 }
 
-/* These are the constants of Sharing.java, which describes them. */
+/* These are the constants of SharingLevel.java, which describes them. */
 typedef enum
 {
     SHARES_NOTHING,

@@ -77,13 +77,13 @@ class LedgerHistoryTest {
     @Test
     void givenALostTransaction_thenItIsFound() {
         remove(LAST_ACKNOWLEDGED);
-        assertFound("acknowledged and lost: Transfer[client=1, sequence=2");
+        assertFound("acknowledged and lost: LedgerTransfer[client=1, sequence=2");
     }
 
     @Test
     void givenADuplicatedTransaction_thenItIsFound() {
         add(ACKNOWLEDGED);
-        assertFound("duplicated: Transfer[client=1, sequence=1");
+        assertFound("duplicated: LedgerTransfer[client=1, sequence=1");
     }
 
     @Test

@@ -89,7 +89,7 @@ class GuestNodeTest {
 
         Waits.await("the guest's next start", () -> guest.isDone() || Files.exists(data));
         assertFalse(Files.exists(data));
-        String message = assertInstanceOf(UserError.class, guest.exceptionNow()).getMessage();
+        String message = assertInstanceOf(UserError.class, guest.exceptionNow()).toString();
         assertTrue(message.contains("holds no certificate authority"), message);
     }
 }

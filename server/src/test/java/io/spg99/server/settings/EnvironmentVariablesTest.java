@@ -33,7 +33,7 @@ class EnvironmentVariablesTest {
 
     /** Other hidden directories belong to git, to tools or to a platform. */
     private static final Pattern SKIPPED =
-            Pattern.compile("target|node_modules|\\.(?!ci$|github$|mvn$).*|Variables(?:Test)?\\.java");
+            Pattern.compile("target|node_modules|\\.(?!ci$|github$|mvn$).*|EnvironmentVariables(?:Test)?\\.java");
 
     private static void check(String name, String value) {
         EnvironmentVariables.check(Map.of(name, value), ConfigFactory.empty(), () -> "");
@@ -45,7 +45,8 @@ class EnvironmentVariablesTest {
         collect(Path.of(".."), named);
         named.keySet().removeAll(NO_VARIABLES);
 
-        named.forEach((name, file) -> assertDoesNotThrow(() -> check(name, "x"), "add it to Variables: " + file));
+        named.forEach(
+                (name, file) -> assertDoesNotThrow(() -> check(name, "x"), "add it to EnvironmentVariables: " + file));
         assertEquals(EnvironmentVariables.known(), named.keySet());
     }
 

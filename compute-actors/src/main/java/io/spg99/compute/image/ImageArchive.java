@@ -48,7 +48,7 @@ final class ImageArchive {
     /**
      * Reads a whole archive only to check it.
      *
-     * @return whether it has a checksum; those that were written by commit 5a1d9dc have none
+     * @return whether it has a checksum; those of format 1 have none
      * @throws IOException if the archive is damaged
      */
     static boolean verify(Path archive) throws IOException {

@@ -205,7 +205,7 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         }
         content.finish();
         if (!content.isChecked()) {
-            // Commit 5a1d9dc wrote no checksum. A wrong bit in these files would go unnoticed, or keep the server from
+            // Format 1 has no checksum. A wrong bit in these files would go unnoticed, or keep the server from
             // starting.
             files.keySet().removeIf(name -> RELATION_CACHE.matcher(name).matches());
             wal = new byte[0];

@@ -29,7 +29,7 @@ record StoredImages(ObjectStore objects) {
 
     private enum Condition {
         SOUND,
-        /** It can be unpacked, but has no checksum: written by commit 5a1d9dc. */
+        /** It can be unpacked, but has no checksum, as in format 1. */
         UNCHECKED,
         DAMAGED,
         MISSING

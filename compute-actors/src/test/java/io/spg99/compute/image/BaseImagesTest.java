@@ -219,7 +219,7 @@ class BaseImagesTest {
         }
     }
 
-    /** As commit 5a1d9dc wrote it. */
+    /** As format 1 has it. */
     @Test
     void givenAnImageWithoutAChecksum_whenRead_thenItHasACopyWithOne() throws Exception {
         Path directory = platform.directory("unchecked-image");

@@ -124,7 +124,7 @@ class ShutdownStateStoreTest {
         assertTrue(refused > tried * 9 / 10, "refused=" + refused + " tried=" + tried);
     }
 
-    /** Without a checksum, as commit 5a1d9dc wrote it. */
+    /** Without a checksum, as format 1 has it. */
     @Test
     void givenAnEstateOfFormat1_whenRead_thenWhatCannotBeCheckedOtherwiseIsLeftOut() throws IOException {
         LocalObjectStore objects = new LocalObjectStore(root.resolve("objects"));

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A data directory that the program of commit 5a1d9dc made and stopped on, without its caches: tenants {@code demo} and {@code acme},
+ * A data directory that the program of format 1 made and stopped on, without its caches: tenants {@code demo} and {@code acme},
  * whose databases {@code app} and {@code shop} have a table each.
  */
 final class EarlierData {

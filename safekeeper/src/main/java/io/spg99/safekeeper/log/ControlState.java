@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
  * @param checkpointRecord the beginning of the record that ends at {@code checkpoint}; zero if not known
  * @param limit no byte at or after this position belongs to the WAL, whatever the files hold; {@link #OPEN} while a
  *     writer may be followed
- * @param headsFilled an unused field that commit 5a1d9dc wrote; it is kept unchanged
+ * @param headsFilled an unused field of format 1; it is kept unchanged
  * @param established the generation for which this log was last established. The log has all WAL that was chosen before
  *     that generation began
  * @param horizon the start of a segment, before which the log has no WAL. The WAL from there to {@code checkpoint} is
@@ -50,7 +50,7 @@ record ControlState(
 
     private static final int UNCUT = 4;
 
-    /** The version of commit 5a1d9dc, which had no owner tokens. */
+    /** The version in format 1, which had no owner tokens. */
     private static final int WITHOUT_OWNER = 3;
 
     /** An uncut lineage takes 12 bytes for each start of the database, so this allows five million. */

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** The control file of a timeline, as docs/internals/formats.md lists it. */
 class ControlStateTest {
 
-    /** Version 3, written by commit 5a1d9dc. */
+    /** Version 3, as format 1 has it. */
     private static final String VERSION_3 =
             "535047570000000300000020303030303030303030303030303030303030303030303030303030303030303171234567"
                     + "89abcdef000100000000000000030000000000a016d102000100000000000300000000000000000000000000efcdab89"

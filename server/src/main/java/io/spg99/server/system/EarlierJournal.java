@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The separate PostgreSQL server that holds the journal and the catalog in a data directory of format 1, as commit
- * 5a1d9dc made it. It is an ordinary server, and runs only while it is read.
+ * The separate PostgreSQL server that holds the journal and the catalog in a data directory of format 1. It is an
+ * ordinary server, and runs only while it is read.
  */
 record EarlierJournal(PostgresProcess server, Connection connection) implements AutoCloseable {
 

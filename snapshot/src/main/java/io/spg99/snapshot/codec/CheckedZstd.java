@@ -10,7 +10,7 @@ import java.io.OutputStream;
 
 /**
  * Writes and reads objects that are one zstd frame with a checksum of its content (the low 32 bits of XXH64). Objects
- * that commit 5a1d9dc wrote have no checksum. They can still be read, and the reader can tell that they lack one.
+ * of format 1 have no checksum. They can still be read, and the reader can tell that they lack one.
  */
 public final class CheckedZstd {
 

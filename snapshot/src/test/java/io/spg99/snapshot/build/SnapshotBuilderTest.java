@@ -315,7 +315,7 @@ class SnapshotBuilderTest {
         assertEquals(one, store.newest().orElseThrow());
 
         damage(store.manifests(), one);
-        objects.delete(store.copies() + SnapshotStore.name(one)); // as commit 5a1d9dc left it
+        objects.delete(store.copies() + SnapshotStore.name(one)); // as format 1 has it
         assertTrue(store.newest().isEmpty(), "the base image and the archived WAL are left");
     }
 

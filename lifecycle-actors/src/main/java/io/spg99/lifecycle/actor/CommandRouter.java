@@ -466,7 +466,8 @@ record CommandRouter(
             case JOBS_ON -> perform(database, DatabaseStep.act(() -> parts.jobs.onDue(actor.now())));
             case JOB_WAKE -> perform(database, DatabaseStep.NOTHING);
             case JOB_WAKE_HELD -> perform(database, DatabaseStep.act(parts.jobs::releaseWake));
-            case STANDBY -> perform(database, parts.standby.onTimer(database));
+            case STANDBY_PAUSE -> perform(database, parts.standby.onPauseEnded(database));
+            case STANDBY_CHECK -> perform(database, parts.standby.onCheckDue(database));
             case STANDBY_START -> perform(database, parts.standby.onStartDue(database));
             case WATCH_WRITER -> perform(database, DatabaseStep.act(parts.watch::onTimer));
             case RESTART_DRAINED -> runNow(() -> parts.restarting.onDrained(database));

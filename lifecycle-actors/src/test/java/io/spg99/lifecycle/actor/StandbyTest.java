@@ -14,10 +14,12 @@ import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseFixtures;
+import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.MoveKind;
 import io.spg99.lifecycle.database.Samples;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.handoff.MoveRequest;
+import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Readers;
@@ -524,6 +526,18 @@ class StandbyTest {
 
         world.say(DatabaseFixtures.advanced(3, LINEAGE.append(3, END), END.plus(100), List.of(), false));
         assertEquals(OptionalInt.of(3), starts(4).writer());
+    }
+
+    /** A timer that fires while the actor waits for the journal is delivered afterwards, although it was replaced. */
+    @Test
+    void givenALateCheckOfTheStandbyThatHasTakenOver_thenThePauseGoesOnAndNoProblemIsReported() {
+        follows();
+        promised(writerCrashes(), END);
+        promoted();
+
+        world.deliver(new InternalMessage.Elapsed(DatabaseTimer.STANDBY_CHECK));
+
+        assertEquals(Optional.empty(), view().lastError().filter(error -> error.contains("no standby")));
     }
 
     @Test

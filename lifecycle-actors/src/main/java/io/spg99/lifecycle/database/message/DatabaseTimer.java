@@ -64,8 +64,10 @@ public enum DatabaseTimer {
     JOB_WAKE,
     /** The wake for a job has held up those of other databases for long enough. */
     JOB_WAKE_HELD,
-    /** The pause before the next standby has ended, or the running one is to be checked. */
-    STANDBY,
+    /** The pause before the next standby has ended. */
+    STANDBY_PAUSE,
+    /** The running standby is to be checked. */
+    STANDBY_CHECK,
     /** The catalog has answered, so the journal is likely to take the number of the next standby at once. */
     STANDBY_START,
     /** The writer is in use, and may need a probe. */

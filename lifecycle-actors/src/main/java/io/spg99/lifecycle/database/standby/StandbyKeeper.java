@@ -164,7 +164,7 @@ public final class StandbyKeeper {
             start = Start.PAUSING;
             actor.timers()
                     .start(
-                            DatabaseTimer.STANDBY,
+                            DatabaseTimer.STANDBY_PAUSE,
                             failures == 0 ? FIRST_PAUSE : timings().retry(failures));
         }
         running.ifPresent(
@@ -226,11 +226,9 @@ public final class StandbyKeeper {
 
     // ---- the start -----------------------------------------------------------------------------------------------
 
-    public DatabaseStep.Go onTimer(Existing database) {
+    public DatabaseStep.Go onPauseEnded(Existing database) {
         return DatabaseStep.act(() -> {
-            if (running.isPresent()) {
-                check(database, running.get());
-            } else if (start == Start.PAUSING && canStart(database)) {
+            if (start == Start.PAUSING && canStart(database)) {
                 start = Start.AWAITS_CATALOG;
                 projection.project(database);
             } else if (start == Start.PAUSING) {
@@ -289,7 +287,7 @@ public final class StandbyKeeper {
         shareWorkingSet();
         computes.spawnStandby(database, generation, failures);
         computes.tellCandidate(new GenerationCommand.Recover(new Recovery(wal.history(), wal.end(), wal.sources())));
-        actor.timers().start(DatabaseTimer.STANDBY, CHECK_INTERVAL);
+        actor.timers().start(DatabaseTimer.STANDBY_CHECK, CHECK_INTERVAL);
     }
 
     private void shareWorkingSet() {
@@ -355,6 +353,10 @@ public final class StandbyKeeper {
         }
     }
 
+    public DatabaseStep.Go onCheckDue(Existing database) {
+        return DatabaseStep.act(() -> running.ifPresent(standby -> check(database, standby)));
+    }
+
     private void check(Existing database, StandbyProgress standby) {
         checks++;
         meter(database, standby);
@@ -370,7 +372,7 @@ public final class StandbyKeeper {
         storage.walOfWriter(database)
                 .ifPresent(wal ->
                         computes.tellCandidate(new GenerationCommand.TimelineAt(wal.end(), wal.sources(), snapshot)));
-        actor.timers().start(DatabaseTimer.STANDBY, CHECK_INTERVAL);
+        actor.timers().start(DatabaseTimer.STANDBY_CHECK, CHECK_INTERVAL);
         if (checks % CHECKS_PER_ROUND == 0) {
             if (demand.lastUsed().filter(used -> !used.isBefore(sharedAt)).isPresent()) {
                 shareWorkingSet();

@@ -98,6 +98,8 @@ final class Packages {
                     mkdir spg99
                     tar -xzf "$ARCHIVE" -C spg99 --strip-components=1 --wildcards '*/client/*'
                     cp -R "$RELEASES/previous/lib" "$sources/spg99" spg99
+                    # The training of this build's client needs a directory.
+                    sed -i 's/io.spg99.client.Training/& "$fresh.files"/' spg99/spg99
                     echo $tag >spg99/RELEASE
                     tar -c --mode=go=rX spg99 | gzip --fast >spg99-$tag.tar.gz
                     build_image "$sources/distribution" $tag

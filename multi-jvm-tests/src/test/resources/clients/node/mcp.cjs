@@ -88,7 +88,9 @@ async function cancelledWrite() {
   await awaitSleepers('1');
   abort.abort();
   await assert.rejects(write);
+  const cancelledAt = Date.now();
   await awaitSleepers('0');
+  assert.ok(Date.now() - cancelledAt < 240_000, "only the server's limit of five minutes has ended the statement");
 }
 
 async function migration() {

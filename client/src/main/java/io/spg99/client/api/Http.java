@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.InterruptedIOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -19,6 +20,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
@@ -73,17 +75,20 @@ public final class Http {
     }
 
     /**
-     * Waits for a response. A request's own timeout would not cover the body. An interrupt does not end the wait, so
-     * that an interrupted command can still clean up.
+     * Waits for a response. A request's own timeout would not cover the body. As on a socket, an interrupt ends only a
+     * virtual thread's request, and closes its connection. So an interrupted command can still clean up.
      */
     static <T> HttpResponse<T> send(HttpClient client, HttpRequest request, BodyHandler<T> body, Duration limit)
             throws IOException {
         CompletableFuture<HttpResponse<T>> pending = client.sendAsync(request, body);
+        CompletableFuture<HttpResponse<T>> limited = pending.copy().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
         try {
-            return pending.copy()
-                    .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
-        } catch (CompletionException e) {
+            return Thread.currentThread().isVirtual() ? limited.get() : limited.join();
+        } catch (InterruptedException e) {
+            pending.cancel(true);
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the request was cancelled");
+        } catch (CompletionException | ExecutionException e) {
             pending.cancel(true);
             throw switch (e.getCause()) {
                 case IOException failure -> failure;

@@ -66,7 +66,7 @@ record JsonApi(ApiCalls calls) {
             throw new ToolFailure(CANCELLED);
         }
         FutureTask<ObjectNode> request = new FutureTask<>(() -> post(path, body));
-        // Interrupting a virtual thread closes the socket on which it waits.
+        // Interrupting a virtual thread closes the connection of its request.
         Thread.startVirtualThread(request);
         try {
             return request.get(REQUEST_LIMIT.toSeconds(), TimeUnit.SECONDS);

@@ -1,6 +1,7 @@
 package io.spg99.client.api;
 
 import static io.spg99.client.each.EachFixture.expect;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,9 +11,12 @@ import com.sun.net.httpserver.HttpServer;
 import io.spg99.client.FakeApiServer;
 import io.spg99.client.FakeApiServer.Outcome;
 import io.spg99.client.io.Failure;
+import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +87,28 @@ class HttpTest {
 
         assertTrue(Thread.interrupted());
         expect(0, outcome);
+    }
+
+    /** The server rolls back the SQL of a request whose connection closes, and an agent cancels a write in that way. */
+    @Test
+    void anInterruptOfAVirtualThreadClosesTheConnection() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + silent.getLocalPort()))
+                    .build();
+            HttpClient client = Http.builder(WaitLimits.HANG).build();
+            Thread caller = Thread.startVirtualThread(
+                    new FutureTask<>(() -> Http.send(client, request, Http.text(1), Duration.ofDays(1))));
+            try (Socket connection = silent.accept()) {
+                connection.setSoTimeout((int) WaitLimits.HANG.toMillis());
+                assertEquals('G', connection.getInputStream().read());
+
+                caller.interrupt();
+
+                assertDoesNotThrow(() -> connection.getInputStream().readAllBytes(), "the connection stays open");
+            } finally {
+                client.shutdownNow();
+            }
+        }
     }
 
     @Test

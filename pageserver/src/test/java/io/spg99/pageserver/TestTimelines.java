@@ -197,10 +197,18 @@ public final class TestTimelines implements AutoCloseable {
     }
 
     BaseFiles baseFiles() {
+        return baseFiles(true);
+    }
+
+    private BaseFiles baseFiles(boolean thin) {
         return new BaseFiles() {
             @Override
             public void materialize(String image, TimelineBase base, Path pgdata) throws IOException {
-                images.layOut(image, pgdata);
+                if (thin) {
+                    images.layOutThin(image, pgdata);
+                } else {
+                    images.layOut(image, pgdata);
+                }
                 images.materialize(image, base, pgdata);
             }
 
@@ -244,7 +252,18 @@ public final class TestTimelines implements AutoCloseable {
         return redoWorker(postgres, objects, settings);
     }
 
+    /** Returns a worker that replays in a whole copy of the base image, as releases up to 0.6.0 did. */
+    public RedoWorker redoWorkerWithWholeImage(ObjectStore store) throws IOException {
+        return redoWorker(binaries, store, PageserverSettings.defaults(), baseFiles(false));
+    }
+
     private RedoWorker redoWorker(PostgresBinaries postgres, ObjectStore store, PageserverSettings settings)
+            throws IOException {
+        return redoWorker(postgres, store, settings, baseFiles());
+    }
+
+    private RedoWorker redoWorker(
+            PostgresBinaries postgres, ObjectStore store, PageserverSettings settings, BaseFiles files)
             throws IOException {
         ReadThroughLibrary library = ReadThroughLibrary.install(root.resolve("native"));
         Path directory = root.resolve("redo");
@@ -253,7 +272,7 @@ public final class TestTimelines implements AutoCloseable {
         return RedoWorker.open(
                 postgres,
                 user,
-                baseFiles(),
+                files,
                 store,
                 pageserver,
                 library,

@@ -2,6 +2,7 @@ package io.spg99.snapshot;
 
 import io.spg99.snapshot.codec.Blocks;
 import io.spg99.snapshot.readthrough.RelationFile;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -129,10 +130,16 @@ public record SnapshotFile(String path, long size, List<Run> runs, Optional<Stor
      * @param stamp of the file in the image; null if it has none of that name
      */
     boolean isInImage(PostgresDirectory.@Nullable Stamp stamp) {
-        return stamp != null
-                && stamp.size() == size
-                && table.isEmpty()
-                && runs.stream().allMatch(run -> run.isIn(IMAGE));
+        return stamp != null && stamp.size() == size && hasOnlyImageBlocks();
+    }
+
+    /** Whether the base image with these files has this one, and the same content in it. Blocks. */
+    public boolean isSameAsIn(Path image) {
+        return hasOnlyImageBlocks() && image.resolve(path).toFile().length() == size;
+    }
+
+    private boolean hasOnlyImageBlocks() {
+        return table.isEmpty() && runs.stream().allMatch(run -> run.isIn(IMAGE));
     }
 
     /** PostgreSQL takes an empty page of these maps for "not known", so an absent block of theirs is read as one. */

@@ -72,7 +72,7 @@ public final class SnapshotReader {
         return manifest;
     }
 
-    Path image() {
+    public Path image() {
         if (image == null) {
             throw new IllegalStateException("this reader has no base image: image=" + manifest.image());
         }

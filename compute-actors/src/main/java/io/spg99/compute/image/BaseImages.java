@@ -287,6 +287,11 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         refillLater(cached);
     }
 
+    /** Makes {@code directory}, which must not exist, a {@link ThinImage}. Blocks. */
+    public void layOutThin(String image, Path directory) throws IOException {
+        load(image).thin().layOut(directory, user);
+    }
+
     /** As {@link #layOut}, for a directory that will be read through: if no spare copy is ready it is a {@link ThinImage}. */
     void layOutForReadThrough(String image, Path directory) throws IOException {
         Cached cached = load(image);

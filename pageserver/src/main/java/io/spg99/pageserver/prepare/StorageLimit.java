@@ -29,8 +29,11 @@ record StorageLimit(List<Path> directories, long maxStorageBytes, long allowed) 
     /** Call this before the first step. A branch may always keep the size that its parent had. */
     static StorageLimit of(long maxStorageBytes, PrivateDatabase database, Path pgdata)
             throws IOException, SQLException {
-        String oid = database.column("SELECT oid FROM pg_database WHERE datname = current_database()")
-                .getFirst();
+        // Read-through creates a file at its first use, or when the server lists its directory, as these functions do.
+        String oid = database.column("""
+                        SELECT oid FROM pg_database
+                        WHERE datname = current_database()
+                            AND pg_database_size(oid) + pg_tablespace_size('pg_global') > 0""").getFirst();
         List<Path> directories = List.of(pgdata.resolve("base").resolve(oid), pgdata.resolve("global"));
         return new StorageLimit(
                 directories, maxStorageBytes, Math.max(maxStorageBytes, sizeOf(directories) + CLEANUP_BYTES));

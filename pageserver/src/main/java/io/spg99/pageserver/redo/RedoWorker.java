@@ -10,6 +10,7 @@ import io.spg99.pageserver.replay.PhaseTimes;
 import io.spg99.pageserver.replay.RedoDirectories;
 import io.spg99.pageserver.replay.Replay;
 import io.spg99.pageserver.replay.Replayer;
+import io.spg99.pageserver.replay.ServerWork;
 import io.spg99.pageserver.settings.PageserverSettings;
 import io.spg99.postgres.OsUser;
 import io.spg99.postgres.PgControl;
@@ -404,7 +405,7 @@ public final class RedoWorker implements SnapshotMaker {
                 recovery_target_inclusive = on
                 recovery_target_action = shutdown
                 """.formatted(target);
-        replay.configure(ownSettings, "local all all reject\n", "");
+        replay.configure(ServerWork.REDO, ownSettings, "local all all reject\n", "");
         PostgresProcess server = replay.start(line -> {});
         try {
             fetching.put(base.timeline(), replay.files().through());

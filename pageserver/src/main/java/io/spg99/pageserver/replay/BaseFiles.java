@@ -13,8 +13,8 @@ import java.util.Optional;
 public interface BaseFiles {
 
     /**
-     * Makes {@code pgdata}, which must not exist, a copy of an image under the timeline's identity, belonging to the user
-     * PostgreSQL runs as.
+     * Makes {@code pgdata}, which must not exist, a thin directory of an image under the timeline's identity. It belongs
+     * to PostgreSQL's user, and lacks the relations, which a replay reads through.
      */
     void materialize(String image, TimelineBase base, Path pgdata) throws IOException;
 

@@ -28,13 +28,11 @@ public record RedoFiles(
     /**
      * Blocks for as long as it takes to write what PostgreSQL must have to start.
      *
-     * @param pgdata a copy of the base image that was not used since
-     * @param image  the base image's files
+     * @param pgdata has a part of the base image's files, and was not used since
      */
     static RedoFiles lay(
             SnapshotReader snapshot,
             Path pgdata,
-            Path image,
             OsUser user,
             ReadThroughLibrary library,
             RedoDirectories directories,
@@ -43,7 +41,7 @@ public record RedoFiles(
             BaseCache bases)
             throws IOException {
         PostgresDirectory directory = new PostgresDirectory(pgdata);
-        PostgresDirectory.Content content = new PostgresDirectory(image).content();
+        PostgresDirectory.Content content = directory.content();
         TimelineId timeline = snapshot.manifest().timeline();
         Path shared = directories.makeShared(timeline, user);
         try {

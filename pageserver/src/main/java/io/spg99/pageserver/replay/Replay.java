@@ -119,7 +119,6 @@ public final class Replay implements AutoCloseable {
         files = RedoFiles.lay(
                 reader,
                 pgdata,
-                image,
                 shared.user(),
                 shared.library(),
                 shared.directories(),
@@ -186,11 +185,13 @@ public final class Replay implements AutoCloseable {
         return wal;
     }
 
-    /** The arguments are more lines of postgresql.conf, and the contents of pg_hba.conf and pg_ident.conf. */
-    public void configure(String ownSettings, String hba, String ident) throws IOException {
+    /** The strings are more lines of postgresql.conf, and the contents of pg_hba.conf and pg_ident.conf. */
+    public void configure(ServerWork work, String ownSettings, String hba, String ident) throws IOException {
         if (buffers == null) {
-            buffers = ReplayBuffers.OF_NODE.take(walBytes, shared.settings().sharedBuffersMb());
+            buffers = ReplayBuffers.OF_NODE.take(
+                    walBytes, work.buffersMb(walBytes, shared.settings().sharedBuffersMb()));
         }
+        int locks = work.locks(before, walBytes);
         put(
                 "postgresql.conf",
                 """
@@ -203,8 +204,9 @@ public final class Replay implements AutoCloseable {
                 huge_pages = off
                 dynamic_shared_memory_type = mmap
                 max_connections = 10
-                # Transactions that were prepared and not ended take a place each.
-                max_prepared_transactions = 1000
+                max_prepared_transactions = %d
+                max_locks_per_transaction = %d
+                max_pred_locks_per_transaction = %d
                 max_wal_senders = 0
                 max_logical_replication_workers = 0
                 # A writer may have this many replication origins.
@@ -228,7 +230,7 @@ public final class Replay implements AutoCloseable {
                 log_line_prefix = '[%%p] %%b '
                 log_timezone = 'UTC'
                 lc_messages = 'C'
-                """.formatted(generation, buffers.megabytes())
+                """.formatted(generation, buffers.megabytes(), ServerWork.PREPARED_TRANSACTIONS, locks, locks)
                         + programs.major().settings()
                         + ownSettings);
         put("postgresql.auto.conf", "");

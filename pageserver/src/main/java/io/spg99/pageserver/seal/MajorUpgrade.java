@@ -6,6 +6,7 @@ import io.spg99.pageserver.replay.PhaseTimes;
 import io.spg99.pageserver.replay.PrivateServerConfig;
 import io.spg99.pageserver.replay.Replay;
 import io.spg99.pageserver.replay.Replayer;
+import io.spg99.pageserver.replay.ServerWork;
 import io.spg99.pageserver.upgrade.BuildChange;
 import io.spg99.pageserver.upgrade.PgUpgrade;
 import io.spg99.pageserver.upgrade.UpgradeStatements;
@@ -191,6 +192,7 @@ final class MajorUpgrade {
             upgraded.writeWal(wal);
             Promotion server = Promotion.start(
                     replay,
+                    ServerWork.ANY_STATEMENTS,
                     replay.takeWal(wal, base.history(), base.end()),
                     sockets,
                     statements.limit(),

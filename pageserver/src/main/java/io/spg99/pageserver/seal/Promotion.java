@@ -3,6 +3,7 @@ package io.spg99.pageserver.seal;
 import io.spg99.pageserver.prepare.PreparationRun;
 import io.spg99.pageserver.replay.PrivateServerConfig;
 import io.spg99.pageserver.replay.Replay;
+import io.spg99.pageserver.replay.ServerWork;
 import io.spg99.postgres.OsUser;
 import io.spg99.postgres.PgControl;
 import io.spg99.postgres.PgWalDirectory;
@@ -41,6 +42,7 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
      */
     static Promotion start(
             Replay replay,
+            ServerWork work,
             PgWalDirectory wal,
             Path sockets,
             Duration deadline,
@@ -68,6 +70,7 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
             environment = preparation.get().environment(environment, replay.pgdata());
         }
         replay.configure(
+                work,
                 settings,
                 "local all " + roles + " " + SocketLogin.method(replay.user()) + "\n",
                 "local \"" + OsUser.own() + "\" " + roles + "\n");

@@ -5,6 +5,7 @@ import io.spg99.pageserver.replay.BaseFiles;
 import io.spg99.pageserver.replay.PrivateServerConfig;
 import io.spg99.pageserver.replay.Replay;
 import io.spg99.pageserver.replay.Replayer;
+import io.spg99.pageserver.replay.ServerWork;
 import io.spg99.pageserver.settings.PageserverSettings;
 import io.spg99.postgres.OsUser;
 import io.spg99.postgres.PgWalDirectory;
@@ -85,7 +86,8 @@ public final class RelationNames {
             }
             replay.layFiles(base);
             PgWalDirectory wal = replay.takeWal(fetched, lineage, manifest.end());
-            Promotion server = Promotion.start(replay, wal, sockets, deadline, List.of(), Optional.empty());
+            Promotion server = Promotion.start(
+                    replay, ServerWork.FEW_STATEMENTS, wal, sockets, deadline, List.of(), Optional.empty());
             return query(server.socket(), deadline, files);
         } catch (SQLException e) {
             throw new IOException(e.getMessage(), e);

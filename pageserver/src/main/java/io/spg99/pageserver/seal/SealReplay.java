@@ -9,6 +9,7 @@ import io.spg99.pageserver.replay.PhaseTimes;
 import io.spg99.pageserver.replay.PrivateServerConfig;
 import io.spg99.pageserver.replay.Replay;
 import io.spg99.pageserver.replay.Replayer;
+import io.spg99.pageserver.replay.ServerWork;
 import io.spg99.pageserver.upgrade.BuildChange;
 import io.spg99.postgres.ChosenLibraries;
 import io.spg99.postgres.MissingBuildException;
@@ -225,7 +226,10 @@ record SealReplay(
         Path sockets =
                 replayer.directories().makeSockets(request.timeline(), PrivateServerConfig.SOCKET, replayer.user());
         try {
-            Promotion server = Promotion.start(replay, wal, sockets, deadline, libraries(replay), preparation);
+            ServerWork work = preparation.isPresent() || request.build().isPresent()
+                    ? ServerWork.ANY_STATEMENTS
+                    : ServerWork.FEW_STATEMENTS;
+            Promotion server = Promotion.start(replay, work, wal, sockets, deadline, libraries(replay), preparation);
             times.ended("replay");
             if (request.build().isPresent() && !request.contents().isBranch()) {
                 BuildChange.requireMovable(server.socket(), request.build().get(), deadline);

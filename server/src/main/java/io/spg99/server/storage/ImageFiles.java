@@ -29,7 +29,7 @@ public final class ImageFiles implements BaseFiles {
 
     @Override
     public void materialize(String image, TimelineBase base, Path pgdata) throws IOException {
-        images.layOut(image, pgdata);
+        images.layOutThin(image, pgdata);
         images.materialize(image, base, pgdata);
     }
 

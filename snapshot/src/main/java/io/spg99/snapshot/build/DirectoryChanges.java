@@ -68,7 +68,7 @@ record DirectoryChanges(
             } else {
                 Optional<BitSet> changed = through.flatMap(
                         agent -> RelationFile.parseWithSlru(path).flatMap(agent::changed));
-                files.put(path, change(known.get(), size, changed, compared));
+                files.put(path, change(known.get(), before.image(), size, changed, compared));
             }
         }
         compare(before, directory.root(), compared, files);
@@ -81,12 +81,14 @@ record DirectoryChanges(
     }
 
     /** Returns what is known to be written, and adds the blocks that may be to {@code compared}. */
-    private static FileChange change(SnapshotFile known, long size, Optional<BitSet> changed, List<FilePart> compared) {
+    private static FileChange change(
+            SnapshotFile known, Path image, long size, Optional<BitSet> changed, List<FilePart> compared) {
         int shared = Math.min(known.blocks(), Blocks.count(size));
         if (changed.isEmpty()) {
             compared.add(new FilePart(known, 0, shared));
-        } else if (Slru.parse(known.path()).isPresent()) {
-            // PostgreSQL also writes unchanged pages. A repair needs the same layer as from a segment that was whole.
+        } else if (Slru.parse(known.path()).isPresent() || known.isSameAsIn(image)) {
+            // PostgreSQL also writes unchanged pages. Earlier releases had these files whole and compared them, and a
+            // repair must make the same layers as they did.
             changed.get().get(0, shared).stream().forEach(block -> compared.add(new FilePart(known, block, 1)));
         } else {
             return FileChange.of(known, size, changed.get());

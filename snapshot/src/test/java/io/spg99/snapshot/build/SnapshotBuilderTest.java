@@ -29,6 +29,8 @@ import io.spg99.snapshot.SoftBasebackup;
 import io.spg99.snapshot.codec.Blocks;
 import io.spg99.snapshot.codec.CorruptSnapshotException;
 import io.spg99.snapshot.readthrough.BlockRange;
+import io.spg99.snapshot.readthrough.ReadThrough;
+import io.spg99.snapshot.readthrough.ReadThroughSettings;
 import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.snapshot.retention.SnapshotRetention;
 import io.spg99.storage.object.LocalObjectStore;
@@ -488,6 +490,41 @@ class SnapshotBuilderTest {
                 bytes(table),
                 new SnapshotReader(new SnapshotStore(damaging, BASE.timeline()), manifest, image)
                         .read(table, BaseCache.NONE));
+    }
+
+    @Test
+    void givenAFileOfTheImageThatIsReadThrough_whenBlocksAreWrittenUnchanged_thenNoLayerHasThem() throws Exception {
+        Manifest before = first();
+        SnapshotReader reader = new SnapshotReader(store, before, image);
+        RelationFile catalog = RelationFile.parse("base/5/1259").orElseThrow();
+        Files.delete(data.resolve(catalog.path()));
+        PostgresDirectory directory = new PostgresDirectory(data);
+        SoftBasebackup laid = SoftBasebackup.lay(reader, data, directory.content(), NOBODY_ELSE);
+        PostgresDirectory.Content untouched = directory.content();
+        try (ReadThrough agent = ReadThrough.create(
+                data,
+                Files.createDirectory(root.resolve("shared")),
+                NOBODY_ELSE,
+                laid.sizes(),
+                new SnapshotBlocks(reader, Runnable::run, true, BaseCache.NONE),
+                ReadThroughSettings.DEFAULT)) {
+            Files.copy(image.resolve(catalog.path()), data.resolve(catalog.path()));
+            overwrite(catalog.path(), 7, blocks(1));
+            agent.adopt(catalog);
+
+            Manifest manifest = SnapshotBuilder.build(
+                    store,
+                    reader,
+                    directory,
+                    untouched,
+                    Optional.of(agent),
+                    new SnapshotBuilder.Target(2, BASE.end(), BASE.end().plus(100), at(1000), 1),
+                    root.resolve("scratch"),
+                    BlockObserver.NONE,
+                    BaseCache.NONE);
+
+            assertEquals(1, manifest.file(catalog.path()).orElseThrow().storedBlocks());
+        }
     }
 
     private Manifest fragmented() throws IOException {

@@ -47,6 +47,13 @@ class ChartPodsIT {
     /** The pods of the test that restarts them all. */
     private static final int PODS = Rounds.of(9, 12);
 
+    /**
+     * With the launcher's low priority, the first compiler would get almost no time while all pods start. It would also
+     * begin with all that the image's training has used, of which a pod with one role needs little.
+     */
+    private static final String COMPILER =
+            "-XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-1 -XX:-AOTReplayTraining";
+
     /** AES is slow without the second compiler. */
     private static final String CIPHERS = "TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
 
@@ -79,7 +86,7 @@ class ChartPodsIT {
         Files.writeString(lab.shared("values.yaml"), """
                 objectStorage: {bucket: spg99, endpoint: "http://10.0.0.1:9000", existingSecret: spg99-object-storage}
                 zones: {required: true}
-                javaOptions: -XX:TieredStopAtLevel=1 -Djdk.tls.client.cipherSuites=%4$s
+                javaOptions: %6$s -Djdk.tls.client.cipherSuites=%4$s
                 extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]
                 settings: "%2$s"
                 safekeeper: {%1$s}
@@ -88,7 +95,7 @@ class ChartPodsIT {
                 gateway: {%3$s}
                 pageserver: {%3$s}
                 """.formatted(
-                        small, full ? "" : PATIENT, full ? small : small + ", replicas: 1", CIPHERS, controls));
+                small, full ? "" : PATIENT, full ? small : small + ", replicas: 1", CIPHERS, controls, COMPILER));
     }
 
     /** A test has several rollouts, which together take longer than a test may go without progress. */

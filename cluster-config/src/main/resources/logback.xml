@@ -25,7 +25,7 @@
   <logger name="org.apache.pekko.cluster.sharding.ShardRegion" level="ERROR"/>
   <!-- It warns of each late heartbeat of each member, which are thousands when the cluster is short of CPU. -->
   <logger name="org.apache.pekko.remote.PhiAccrualFailureDetector" level="ERROR"/>
-  <!-- It warns of EnvelopeSerializer at each start. Remoting and the journal log every failure of a serializer. -->
+  <!-- It warns of our own serializers at each start. Remoting and the journal log every failure of a serializer. -->
   <logger name="org.apache.pekko.serialization" level="ERROR"/>
   <logger name="com.zaxxer.hikari" level="WARN"/>
   <!-- They warn of each pooled connection whenever the system database moves. -->

@@ -25,8 +25,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -119,6 +121,10 @@ final class StuckWriters implements AutoCloseable {
                     }
                 }
             }
+            if (link == CutLink.LARGE_PACKETS) {
+                eventually("the writer's machine alone is missing")
+                        .untilAsserted(() -> assertEquals(Set.of(ThreeMachines.name(writer)), missingNodes(third)));
+            }
             if (link == CutLink.PAGESERVER) {
                 assertFalse(diagnosis(third, bank).showsReplacement(), diagnosis(third, bank)::describe);
             }
@@ -137,20 +143,22 @@ final class StuckWriters implements AutoCloseable {
         eventually("the clients of " + machine + " commit, or the cause is shown")
                 .untilAsserted(() -> {
                     boolean isShown = diagnosis.names("the Gateway at " + cluster.address(gateway))
-                            || (link != CutLink.PORT_FROM_ONE_MACHINE && namesNode(asked, machine));
+                            || (link != CutLink.PORT_FROM_ONE_MACHINE
+                                    && missingNodes(asked).contains(machine));
                     assertTrue(isShown || ledger.acknowledged() >= goal, diagnosis::describe);
                 });
         System.out.println("[figures] " + link + ", Gateway " + machine + ": " + diagnosis.describe());
     }
 
-    private boolean namesNode(int asked, String machine) {
+    private Set<String> missingNodes(int asked) {
         return cluster.api(asked)
                 .get("/v2/health")
                 .body()
                 .path("problems")
                 .valueStream()
-                .anyMatch(problem -> problem.path("kind").asText().equals("member")
-                        && problem.path("node").asText().equals(machine));
+                .filter(problem -> problem.path("kind").asText().equals("member"))
+                .map(problem -> problem.path("node").asText())
+                .collect(Collectors.toSet());
     }
 
     /** The transfers of the ledger fit into small packets. */
